@@ -1,9 +1,9 @@
 import { connectToCluster, createCommandAdapters, createCommandHost } from '../bootstrap/compose.ts';
 import { getParsedSpec } from '../bootstrap/configure.ts';
-import { executeInvocation } from '../bootstrap/execute.ts';
+import { executeActionOrCliCommand } from '../bootstrap/execute.ts';
 import { createReportingContext, type ReportingContext } from '../bootstrap/reporting.ts';
 import { finishInterruptedRun } from '../commands/dispatch.ts';
-import { hasPosition } from '../findings/position.ts';
+import { hasConfigPosition } from '../findings/position.ts';
 import { loadUnsentReports, saveUnsentReports, type UnsentReports } from '../github/outbox.ts';
 import { resendUnsentReports } from '../github/resend.ts';
 import type { RunOutcome } from '../model/outcome.ts';
@@ -27,7 +27,7 @@ import { isMigrateCommand, readConfigForPostStep, type WorkflowStep, withActionI
 const runMainStep = async (run: WorkflowStep): Promise<number> => {
   // The migration code is loaded on demand, so that it does not delay a release.
   if (isMigrateCommand(run)) return (await import('./migrate.ts')).runMigrateStep(run);
-  const { reporting, result, spec } = await executeInvocation(run);
+  const { reporting, result, spec } = await executeActionOrCliCommand(run);
   return reportOutcome(run, reporting, result, spec);
 };
 
@@ -65,7 +65,7 @@ const reportOutcome = async (
   };
   tryWriteRunnerFile(run.log, 'outputs', () => writeOutputs(buildActionOutputs(outcome, outputOptions)));
   run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.clusterLabel.cluster));
-  const finishedRun = toFinishedRun(outcome);
+  const finishedRun = buildFinishedRunState(outcome);
   if (finishedRun !== null)
     tryWriteRunnerFile(run.log, 'state for the post step', () => saveRunForPostStep(finishedRun));
   const { getUnsentReports } = reporting.outbox;
@@ -79,7 +79,7 @@ const reportOutcome = async (
 
 /** Prints the full report for plans and rejections, which have no progress log. */
 const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { clusterLabel }: ReportingContext): void => {
-  if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasPosition))) return;
+  if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasConfigPosition))) return;
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
     markdownToPlainText(
@@ -92,7 +92,7 @@ const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { clus
  * Builds the saved state that marks the run as finished, so that the post step skips it. Returns null if no rollout
  * ran.
  */
-const toFinishedRun = (outcome: RunOutcome): SavedRun | null => {
+const buildFinishedRunState = (outcome: RunOutcome): SavedRun | null => {
   if (outcome.kind === 'first-release' && outcome.times !== null) {
     const { deployment } = outcome.subject;
     const target = { namespace: outcome.subject.namespace ?? '', deployment };
@@ -170,7 +170,7 @@ const reportInternalError = (run: ActionProcess, error: unknown): number => {
   return 1;
 };
 
-const runCurrentStep = async (run: ActionProcess): Promise<number> => {
+const runMainOrPostStep = async (run: ActionProcess): Promise<number> => {
   const postStepState = {
     saveRun: saveRunForPostStep,
     saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.temporary),
@@ -181,7 +181,7 @@ const runCurrentStep = async (run: ActionProcess): Promise<number> => {
 
 /** Runs the action's main or post step, then exits the process with the step's exit code. */
 export const runAction = async (run: ActionProcess): Promise<void> => {
-  const stepExitCode = await runCurrentStep(run).catch((error: unknown) => reportInternalError(run, error));
+  const stepExitCode = await runMainOrPostStep(run).catch((error: unknown) => reportInternalError(run, error));
   // The process exits explicitly, because open keep-alive connections would keep the step running.
   process.stdout.write('', () => process.exit(stepExitCode));
 };

@@ -1,10 +1,14 @@
 // Reads the inputs of a GitHub workflow step. The CLI does not use this file.
 
-import { getParsedSpec, loadConfiguration, loadConfigurationForMode } from '../bootstrap/configure.ts';
+import { getParsedSpec, loadConfiguration, loadConfigurationForControllerMode } from '../bootstrap/configure.ts';
 import { readWorkspaceFile } from '../bootstrap/files/workspace-file.ts';
 import type { Invocation } from '../bootstrap/invocation.ts';
 import { INPUTS } from '../config/inputs/inputs.ts';
-import { formatIgnoredInputsWarning, isCertainlyStepInput, listStepInputKeys } from '../config/inputs/undeclared.ts';
+import {
+  formatIgnoredInputsWarning,
+  isUnknownInputSetInWithBlock,
+  listStepInputKeys,
+} from '../config/inputs/undeclared.ts';
 import { parseInputText } from '../config/normalise-inputs.ts';
 import type { ConfigResult } from '../config/read.ts';
 import { createCredentialRedactor } from '../config/secrets/without-credentials.ts';
@@ -21,7 +25,7 @@ export type WorkflowStep = ActionProcess & Invocation;
  * Reads the keys under this step's `with:` from the workflow file. `GITHUB_WORKFLOW_REF` is
  * `owner/name/.github/workflows/FILE@REF`.
  */
-const readWithKeysFromWorkflow = ({ environment, context }: Invocation): readonly string[] => {
+const readStepInputNamesFromWorkflow = ({ environment, context }: Invocation): readonly string[] => {
   const path = /\/(\.github\/workflows\/[^/@]+)@/.exec(environment['GITHUB_WORKFLOW_REF'] ?? '')?.[1];
   const workflowFile = path === undefined ? null : readWorkspaceFile(context.workspace ?? process.cwd(), path);
   return listStepInputKeys({
@@ -39,13 +43,15 @@ export const withActionInputs = (run: WorkflowStep): WorkflowStep => {
   const values = readActionInputs(INPUTS.map(({ name }) => name));
   const { unknown } = run.inputs;
   const withKeys =
-    unknown.length === 0 ? [] : [...unknown.filter(isCertainlyStepInput), ...readWithKeysFromWorkflow(run)];
+    unknown.length === 0
+      ? []
+      : [...unknown.filter(isUnknownInputSetInWithBlock), ...readStepInputNamesFromWorkflow(run)];
   const ignoredNames = run.inputs.unknown.filter((name) => !withKeys.includes(name));
   const step = { ...run, inputs: { values, unknown: run.inputs.unknown.filter((name) => withKeys.includes(name)) } };
   if (
     ignoredNames.length > 0 &&
     !run.isPost &&
-    !isListedInAllowInput('input-ignored', loadConfigurationForMode(step, 'own').allow)
+    !isListedInAllowInput('input-ignored', loadConfigurationForControllerMode(step, 'own').allow)
   ) {
     const message = createCredentialRedactor({ inputs: values, unknownInputs: ignoredNames, file: null })(
       formatIgnoredInputsWarning(ignoredNames),

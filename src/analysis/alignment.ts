@@ -69,7 +69,7 @@ const RATE_CHANGE_STANDARD_ERRORS = 2;
 /** Rounds away floating-point error, so that prorated counts add up to whole numbers again. */
 const roundToSixDecimals = (amount: number): number => Math.round(amount * 1e6) / 1e6;
 
-const sumReadingCounts = (readings: readonly ReadingCounts[]): ReadingCounts => ({
+const sumScrapeIntervalCounts = (readings: readonly ReadingCounts[]): ReadingCounts => ({
   requests: roundToSixDecimals(readings.reduce((sum, { requests }) => sum + requests, 0)),
   failures: (readings[0]?.failures ?? []).map((_, index) =>
     roundToSixDecimals(readings.reduce((sum, { failures }) => sum + (failures[index] ?? 0), 0)),
@@ -100,7 +100,7 @@ const hasFailureRateChanged = (
  * be spread evenly over the interval. If the failure rate has just changed, the timing of the failures is unknown, so
  * as many as possible are placed in the range.
  */
-const prorateReading = (
+const prorateScrapeIntervalCounts = (
   reading: ScrapeReading,
   previous: ScrapeReading | undefined,
   timeFraction: number,
@@ -135,7 +135,7 @@ const prorateReading = (
 };
 
 /** Returns the index of the first scrape interval that ends after the time `at`. */
-const findFirstReadingAfter = (readings: readonly ScrapeReading[], at: Ms): number => {
+const findFirstScrapeIndexAfter = (readings: readonly ScrapeReading[], at: Ms): number => {
   let [low, high] = [0, readings.length];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
@@ -146,19 +146,19 @@ const findFirstReadingAfter = (readings: readonly ScrapeReading[], at: Ms): numb
 };
 
 /** Returns one scrape target's counts between `from` and `to`. */
-const prorateReadingsToRange = (
+const prorateScrapesToTimeRange = (
   readings: readonly ScrapeReading[],
   from: Ms,
   to: Ms,
   share: number,
 ): readonly ReadingCounts[] => {
   const parts: ReadingCounts[] = [];
-  for (let index = findFirstReadingAfter(readings, from); index < readings.length; index += 1) {
+  for (let index = findFirstScrapeIndexAfter(readings, from); index < readings.length; index += 1) {
     const reading = readings[index];
     if (reading === undefined || reading.from >= to) break;
     const overlap = Math.min(to, reading.to) - Math.max(from, reading.from);
     const timeFraction = reading.to > reading.from ? overlap / (reading.to - reading.from) : 1;
-    parts.push(prorateReading(reading, readings[index - 1], timeFraction, share));
+    parts.push(prorateScrapeIntervalCounts(reading, readings[index - 1], timeFraction, share));
   }
   return parts;
 };
@@ -173,7 +173,7 @@ const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.a
  * Merges the pairs of canary and stable counts that end in the same second of the same step. Pods that are scraped
  * together are then compared together.
  */
-const mergeSimultaneousPairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
+const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
   [...Map.groupBy(pairs, ({ step, warmth, to }) => `${step} ${warmth} ${Math.round(to / 1000)}`).values()].flatMap(
     ([first, ...rest]) => {
       if (first === undefined) return [];
@@ -181,15 +181,15 @@ const mergeSimultaneousPairs = (pairs: readonly ReadingPair[]): readonly Reading
       const references = group.flatMap(({ reference }) => reference ?? []);
       return {
         ...first,
-        subject: sumReadingCounts(group.map(({ subject }) => subject)),
-        reference: references.length === 0 ? null : sumReadingCounts(references),
+        subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
+        reference: references.length === 0 ? null : sumScrapeIntervalCounts(references),
         referenceRequests: group.reduce((sum, pair) => sum + pair.referenceRequests, 0),
         msByPod: addRouteCounts(group.map(({ msByPod }) => msByPod)),
       };
     },
   );
 
-export const alignReadingsByTime = (
+export const alignCanaryAndStableScrapes = (
   open: readonly OpenReading[],
   { subject, reference, targets, scrapeMs }: AlignmentOptions,
 ): AlignedReadings => {
@@ -208,9 +208,9 @@ export const alignReadingsByTime = (
     const sumReferenceSince = (start: Ms): ReadingCounts | null => {
       const parts = coveringTargets.flatMap((readings) => {
         const lagMs = Math.max(0, to - getLastScrapeTime(readings));
-        return prorateReadingsToRange(readings, start - lagMs, to - lagMs, share);
+        return prorateScrapesToTimeRange(readings, start - lagMs, to - lagMs, share);
       });
-      return parts.length === 0 ? null : sumReadingCounts(parts);
+      return parts.length === 0 ? null : sumScrapeIntervalCounts(parts);
     };
     const sameRangeCounts = sumReferenceSince(from);
     // The first scrape of the version under test is compared with one extra, earlier scrape interval of the other
@@ -229,8 +229,10 @@ export const alignReadingsByTime = (
   });
   const unsettled = pairings.filter(({ isSettled }) => !isSettled);
   return {
-    settled: mergeSimultaneousPairs(pairings.filter(({ isSettled }) => isSettled).map(({ pair }) => pair)),
-    provisional: mergeSimultaneousPairs(unsettled.map(({ pair }) => pair).filter((pair) => pair.reference !== null)),
+    settled: mergeSimultaneousScrapePairs(pairings.filter(({ isSettled }) => isSettled).map(({ pair }) => pair)),
+    provisional: mergeSimultaneousScrapePairs(
+      unsettled.map(({ pair }) => pair).filter((pair) => pair.reference !== null),
+    ),
     open: unsettled.map(({ reading }) => reading),
     uncovered: unsettled.filter(({ pair }) => pair.reference === null).map(({ reading }) => reading),
   };

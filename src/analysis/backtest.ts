@@ -32,12 +32,12 @@ export const hasTooManyFalsePositives = (rolledBack: number, releases: number): 
  * history, only its first part is replayed.
  */
 export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPlan): Backtest => {
-  const grid = buildHistoryGrid(history, plan);
+  const grid = divideHistoryIntoTimeSlots(history, plan);
   if (grid === null) return { kind: 'impossible', why: 'short' };
   if (grid.pods.length < 2) return { kind: 'impossible', why: 'pods' };
   const trials = listBacktestTrials(grid, plan);
   if (trials.length === 0) return { kind: 'impossible', why: 'short' };
-  const verdicts = trials.map((trial) => ({ trial, ...replayTrial(grid, history, plan, trial) }));
+  const verdicts = trials.map((trial) => ({ trial, ...replayBacktestTrial(grid, history, plan, trial) }));
   const alarms = verdicts.filter(({ rolledBack }) => rolledBack);
   const isTooMany = hasTooManyFalsePositives(alarms.length, trials.length);
   return {
@@ -78,7 +78,7 @@ interface ReplayStream {
 
 const EMPTY_REPLAY_STREAM: ReplayStream = { evidence: NO_EVIDENCE, subject: null, reference: null };
 
-const replayTrial = (
+const replayBacktestTrial = (
   grid: HistoryGrid,
   history: readonly MetricHistory[],
   plan: BacktestPlan,
@@ -100,7 +100,10 @@ const replayTrial = (
       }),
     );
     if (!canReachHoldThreshold(replayStreams, plan)) continue;
-    const verdicts = analyseMetrics(buildReplayInputs(grid, history, replayStreams), buildReplayContext(history, plan));
+    const verdicts = analyseMetrics(
+      buildBacktestMetricInputs(grid, history, replayStreams),
+      buildBacktestAnalysisContext(history, plan),
+    );
     const failing = history.filter((_, index) => verdicts[index]?.kind === 'failed');
     for (const { spec } of failing) failedMetrics.add(spec.name);
     if (failing.some(({ spec }) => !spec.dryRun)) return { rolledBack: true, held, failedMetrics: [...failedMetrics] };
@@ -170,7 +173,7 @@ const findStepAtTime = ({ steps }: BacktestPlan, ms: Ms): number => {
 const ZERO_COUNTS_BY_VERSION = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
 const NO_PENDING_COUNTS = { stable: null, canary: null };
 
-const buildReplayInputs = (
+const buildBacktestMetricInputs = (
   grid: HistoryGrid,
   history: readonly MetricHistory[],
   replayStreams: readonly (readonly ReplayStream[])[],
@@ -189,7 +192,7 @@ const buildReplayInputs = (
     },
   }));
 
-const buildReplayContext = (
+const buildBacktestAnalysisContext = (
   history: readonly MetricHistory[],
   { judgement, steps }: BacktestPlan,
 ): AnalysisContext => ({
@@ -242,7 +245,8 @@ const findFalsePositiveRemedies = ({
     judgement: PlannedAnalysis = course.judgement,
   ): number => {
     const metrics = past.map((metric) => (metric === noisiestMetric ? change(metric) : metric));
-    return alarms.filter(({ trial }) => replayTrial(grid, metrics, { ...course, judgement }, trial).rolledBack).length;
+    return alarms.filter(({ trial }) => replayBacktestTrial(grid, metrics, { ...course, judgement }, trial).rolledBack)
+      .length;
   };
   const isStrict = course.judgement.rollbackOdds >= ODDS_THRESHOLDS.strict.rollbackOdds;
   const tryStrictOdds = (): BacktestRemedy => ({
@@ -264,7 +268,7 @@ const findFalsePositiveRemedies = ({
   });
   const canSetFloor = noisiestMetric.spec.kind === 'counted' && noisiestMetric.spec.floor === null;
   return [isStrict ? [] : [tryStrictOdds], canSetFloor ? floors : [], phis].flatMap((group) =>
-    findFirstLazily(group, ({ rolledBack }) => !hasTooManyFalsePositives(rolledBack, releases)),
+    findFirstSufficientCandidate(group, ({ rolledBack }) => !hasTooManyFalsePositives(rolledBack, releases)),
   );
 };
 
@@ -272,7 +276,10 @@ const findFalsePositiveRemedies = ({
  * Evaluates the candidates one at a time and stops at the first that is sufficient, because each needs a full replay of
  * the backtest.
  */
-const findFirstLazily = <T>(factories: readonly (() => T)[], isSufficient: (value: T) => boolean): readonly T[] => {
+const findFirstSufficientCandidate = <T>(
+  factories: readonly (() => T)[],
+  isSufficient: (value: T) => boolean,
+): readonly T[] => {
   for (const create of factories) {
     const value = create();
     if (isSufficient(value)) return [value];
@@ -358,7 +365,10 @@ const MAX_REPLAYED_TIME_SLOTS = 200_000;
  * Puts each counter increment into the time slot in which it ends, because the live analysis would see it then. Returns
  * null if the history is shorter than one slot.
  */
-const buildHistoryGrid = (history: readonly MetricHistory[], { sampleMs }: BacktestPlan): HistoryGrid | null => {
+const divideHistoryIntoTimeSlots = (
+  history: readonly MetricHistory[],
+  { sampleMs }: BacktestPlan,
+): HistoryGrid | null => {
   const { from, to, pods } = measureHistoryExtent(history);
   const cells = Math.floor((to - from) / sampleMs);
   if (!(cells >= 1)) return null;
@@ -366,13 +376,13 @@ const buildHistoryGrid = (history: readonly MetricHistory[], { sampleMs }: Backt
   // The oldest part of the history is dropped if it does not fill a whole time slot.
   const start = to - cells * sampleMs;
   const buildStreamGrid = ({ bound, ticks }: StreamHistory): StreamGrid => {
-    const [allPods, podGrids] = [createEmptyPodGrid(cells), pods.map(() => createEmptyPodGrid(cells))];
+    const [allPods, podGrids] = [createEmptyPodTimeSlots(cells), pods.map(() => createEmptyPodTimeSlots(cells))];
     for (const tick of ticks) {
       const cell = Math.ceil((tick.to - start) / sampleMs) - 1;
       const pod = podGrids[podIndexes.get(tick.pod) ?? -1];
       if (cell < 0 || cell >= cells || pod === undefined) continue;
-      addIntervalToTimeSlot(pod, cell, tick);
-      addIntervalToTimeSlot(allPods, cell, tick);
+      addScrapeCountsToTimeSlot(pod, cell, tick);
+      addScrapeCountsToTimeSlot(allPods, cell, tick);
     }
     return { bound, pods: podGrids, all: allPods };
   };
@@ -392,13 +402,13 @@ const measureHistoryExtent = (history: readonly MetricHistory[]) => {
   return { from, to, pods: [...pods].sort() };
 };
 
-const createEmptyPodGrid = (cells: number): PodGrid => ({
+const createEmptyPodTimeSlots = (cells: number): PodGrid => ({
   requests: new Float64Array(cells),
   failures: new Float64Array(cells),
   incrementCounts: new Uint16Array(cells),
 });
 
-const addIntervalToTimeSlot = (pod: PodGrid, cell: number, { requests, failures }: PodInterval): void => {
+const addScrapeCountsToTimeSlot = (pod: PodGrid, cell: number, { requests, failures }: PodInterval): void => {
   pod.requests[cell] = (pod.requests[cell] ?? 0) + requests;
   pod.failures[cell] = (pod.failures[cell] ?? 0) + failures;
   pod.incrementCounts[cell] = (pod.incrementCounts[cell] ?? 0) + 1;

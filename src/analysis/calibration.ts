@@ -5,7 +5,7 @@ import type { Calibration } from '../model/plan.ts';
 import type { Sample } from '../model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../model/spec.ts';
 import type { Ms } from '../util/units.ts';
-import { listPodIntervals, type PodInterval } from './history.ts';
+import { listPodCountsPerScrapeInterval, type PodInterval } from './history.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 import {
   DEFAULT_TOLERANCE,
@@ -43,16 +43,16 @@ export const calibrateMetric = (
 ): Omit<Calibration, 'part'> => {
   const bounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
   const streams = (metric.kind === 'counted' ? [null] : bounds).map((bound) =>
-    history === null ? [] : listPodIntervals(history, bound),
+    history === null ? [] : listPodCountsPerScrapeInterval(history, bound),
   );
   const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
-  const [firstStream = history === null ? [] : listPodIntervals(history, null)] = nonEmptyStreams;
+  const [firstStream = history === null ? [] : listPodCountsPerScrapeInterval(history, null)] = nonEmptyStreams;
   const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(ticks, canaryPods));
   const historySummary = summariseHistory(firstStream);
   const shouldLearn = (historySummary?.ms ?? 0) < MIN_FULL_HISTORY_MS;
   const phi = Math.max(1, ...estimates.map((estimate) => estimate.phi));
   return {
-    phi: isSticky ? estimateStickyDispersion(phi, nonEmptyStreams, shouldLearn) : phi,
+    phi: isSticky ? estimateDispersionForStickySessions(phi, nonEmptyStreams, shouldLearn) : phi,
     tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
     bounds,
     history: historySummary,
@@ -72,7 +72,7 @@ const STICKY_SESSION_MARGIN = 2;
  * over time is used too. With a short history phi is at least `MAX_ASSUMED_BURST_SIZE`, because the estimate that is
  * learned during the rollout also compares pods.
  */
-const estimateStickyDispersion = (
+const estimateDispersionForStickySessions = (
   phi: number,
   streams: readonly (readonly PodInterval[])[],
   shouldLearn: boolean,
@@ -110,7 +110,7 @@ const selectLatencyBounds = (
   const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
   const historyBounds = [
     ...findBoundAfterLatencyIncident(history, historyCounts),
-    ...selectInformativeBounds(historyCounts.filter((boundCounts) => boundCounts.bound !== bound)),
+    ...selectInformativeLatencyBounds(historyCounts.filter((boundCounts) => boundCounts.bound !== bound)),
   ];
   const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
   // Normally only the user's bound is analysed. If stable routinely exceeds it, a canary could get much slower without
@@ -126,8 +126,8 @@ const selectLatencyBounds = (
     return userBounds;
   if (historyBounds.length > 0) return [...new Set([...userBounds, ...historyBounds])];
   const counts = bound === null ? currentCounts : availableCounts;
-  const informative = selectInformativeBounds(counts);
-  return [...new Set([...userBounds, ...(informative.length > 0 ? informative : selectFallbackBound(counts))])];
+  const informative = selectInformativeLatencyBounds(counts);
+  return [...new Set([...userBounds, ...(informative.length > 0 ? informative : selectFallbackLatencyBound(counts))])];
 };
 
 /**
@@ -163,7 +163,7 @@ const findBoundAfterLatencyIncident = (
   historyCounts: readonly BoundCounts[],
 ): readonly number[] => {
   const hasRecovered = ({ bound }: BoundCounts): boolean => {
-    const ticks = history === null ? [] : listPodIntervals(history, bound);
+    const ticks = history === null ? [] : listPodCountsPerScrapeInterval(history, bound);
     const [, end] = getTimeSpan(ticks);
     const recentCounts = sumRequestCounts(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
     return [recentCounts, sumNewestScrapes(ticks)].some(
@@ -194,7 +194,7 @@ const countSlowRequestsByBound = (
 };
 
 const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
-  sumRequestCounts(listPodIntervals(sample, bound));
+  sumRequestCounts(listPodCountsPerScrapeInterval(sample, bound));
 
 /**
  * Counts the requests slower than `bound` since stable's pods started. A metrics source without history can provide
@@ -214,7 +214,7 @@ const computeSlowRequestShare = ({ requests, failures }: RequestCounts): number 
  * Selects a fallback latency bound, for when every histogram bound is exceeded too rarely or too often to be useful. If
  * stable is faster than every bound, the lowest is used. If it is slower than all of them, the highest is used.
  */
-const selectFallbackBound = (counts: readonly BoundCounts[]): readonly number[] => {
+const selectFallbackLatencyBound = (counts: readonly BoundCounts[]): readonly number[] => {
   const nearest =
     counts.find((boundCounts) => computeSlowRequestShare(boundCounts) <= INFORMATIVE_BOUNDS.maxShare) ?? counts.at(-1);
   return nearest === undefined ? [] : [nearest.bound];
@@ -225,7 +225,7 @@ const selectFallbackBound = (counts: readonly BoundCounts[]): readonly number[] 
  * if exactly the same requests exceeded the previous one. If too many bounds remain, the selection is spread over their
  * whole range.
  */
-const selectInformativeBounds = (counts: readonly BoundCounts[]): readonly number[] => {
+const selectInformativeLatencyBounds = (counts: readonly BoundCounts[]): readonly number[] => {
   const informative: BoundCounts[] = [];
   for (const boundCounts of counts) {
     const share = computeSlowRequestShare(boundCounts);

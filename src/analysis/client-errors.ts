@@ -6,12 +6,12 @@ import type { StepResponses } from '../model/metric.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
-  listCountedRoutes,
+  listHttpRoutesInRequestCounts,
   parseRouteCountKey,
   REQUESTS_KEY,
   type RouteCounts,
+  sumCountsOverHttpRoutes,
   sumMatchingRouteCounts,
-  sumOverRoutes,
 } from '../model/readings.ts';
 import { getHttpStatusClass, isClientError } from '../promql/statuses.ts';
 import { computePoissonLogLikelihoodRatio, scorePoissonShortfall } from './poisson.ts';
@@ -96,7 +96,8 @@ const isCanaryLosingSuccesses = (
   const actual = sumBy(steps, ({ canary }) => countSuccesses(canary, route));
   const expectedSuccesses = sumBy(steps, ({ canary, stable, due: expectedRequests }) => {
     const stableSuccesses = countSuccesses(stable, route);
-    if (route === null) return expectedRequests * divideOrZero(stableSuccesses, sumOverRoutes(stable, REQUESTS_KEY));
+    if (route === null)
+      return expectedRequests * divideOrZero(stableSuccesses, sumCountsOverHttpRoutes(stable, REQUESTS_KEY));
     return (
       (countSuccesses(canary, null) - countSuccesses(canary, route)) *
       divideOrZero(stableSuccesses, countSuccesses(stable, null) - stableSuccesses)
@@ -120,7 +121,7 @@ interface StepErrors {
 
 const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: ErrorSelection): StepErrors => {
   const [errors, stableErrors] = [countClientErrors(canary, selection), countClientErrors(stable, selection)];
-  const users = sumOverRoutes(canary, REQUESTS_KEY) - errors;
+  const users = sumCountsOverHttpRoutes(canary, REQUESTS_KEY) - errors;
   // A bot with a sticky session stays on one pod, so the step's duration is the longest time that any single pod was
   // counted.
   const ms = Math.max(0, ...Object.values(msByPod));
@@ -129,7 +130,8 @@ const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: 
     users,
     ms,
     expected:
-      STRAY_ERRORS_PER_STEP + users * divideOrZero(stableErrors, sumOverRoutes(stable, REQUESTS_KEY) - stableErrors),
+      STRAY_ERRORS_PER_STEP +
+      users * divideOrZero(stableErrors, sumCountsOverHttpRoutes(stable, REQUESTS_KEY) - stableErrors),
   };
 };
 
@@ -137,7 +139,7 @@ const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: 
  * Measures how poorly a bot explains the canary's client errors, as a log-likelihood ratio. The assumed bot starts
  * during step `start`, and sends at a constant rate until some time in the last step.
  */
-const computeBotHypothesisMisfit = (stepErrors: readonly StepErrors[], start: number): number => {
+const scoreErrorsAgainstBotTrafficModel = (stepErrors: readonly StepErrors[], start: number): number => {
   const estimateBotRate = (from: number, to: number): number => {
     const botSteps = stepErrors.slice(from, to);
     return Math.max(
@@ -185,7 +187,7 @@ const doErrorsGrowWithWeight = (
   const versionMisfit = sumBy(stepErrors, ({ errors, expected, users }) =>
     computePoissonLogLikelihoodRatio(errors, expected + excessRatio * users),
   );
-  const botMisfit = Math.min(...stepErrors.map((_, start) => computeBotHypothesisMisfit(stepErrors, start)));
+  const botMisfit = Math.min(...stepErrors.map((_, start) => scoreErrorsAgainstBotTrafficModel(stepErrors, start)));
   return (
     (botMisfit - versionMisfit) / phi >=
     extraLogOdds + (isPersistentNewStatus(stepErrors) ? MIN_LOG_ODDS.newStatus : MIN_LOG_ODDS.followsWeight)
@@ -198,7 +200,7 @@ const doErrorsGrowWithWeight = (
  */
 const hasRequestsBeyondWeight = (steps: readonly StepResponses[], errors: number): boolean => {
   const expectedRequests = sumBy(steps, (step) => step.due);
-  const extra = sumBy(steps, ({ canary }) => sumOverRoutes(canary, REQUESTS_KEY)) - expectedRequests;
+  const extra = sumBy(steps, ({ canary }) => sumCountsOverHttpRoutes(canary, REQUESTS_KEY)) - expectedRequests;
   return extra >= Math.max(3 * Math.sqrt(expectedRequests), errors / 2);
 };
 
@@ -271,7 +273,7 @@ export const findClientErrorRegression = (
       listClientErrorStatuses(addRouteCounts([canary, stable]), null).map(([status]) => toStatusGroup(status)),
     ),
   ];
-  const routes = byRoute ? listCountedRoutes(stable).filter((route) => route !== '') : [];
+  const routes = byRoute ? listHttpRoutesInRequestCounts(stable).filter((route) => route !== '') : [];
   const selections: readonly ErrorSelection[] = [
     ...routes.map((route) => ({ route, status: null })),
     ...statuses.map((status) => ({ route: null, status })),
@@ -281,7 +283,7 @@ export const findClientErrorRegression = (
     const { route, status } = selection;
     if (countClientErrors(canary, selection) < MIN_CLIENT_ERRORS) return [];
     const getErrorCounts = (counts: RouteCounts) => ({
-      requests: sumOverRoutes(counts, REQUESTS_KEY),
+      requests: sumCountsOverHttpRoutes(counts, REQUESTS_KEY),
       failures: countClientErrors(counts, selection),
     });
     const comparison = compareResponseCounts(steps, getErrorCounts, { phi, tolerance: CLIENT_ERROR_TOLERANCE });

@@ -21,7 +21,7 @@ const NOT_ANALYSED_VERDICT: MetricVerdict = {
   explanation: 'not analysed, because a cohort is not a random sample of users',
 };
 
-const startNextRequestBlock = (stream: EvidenceStream): EvidenceStream => ({
+const resetPendingCohortCounts = (stream: EvidenceStream): EvidenceStream => ({
   ...stream,
   pending: { stable: null, canary: null },
 });
@@ -38,7 +38,7 @@ export const analyseCohort = (spec: MetricSpec | undefined, metric: MetricState)
     return {
       ...metric,
       verdict: NOT_ANALYSED_VERDICT,
-      streams: canary.requests < REQUESTS_PER_BLOCK ? metric.streams : metric.streams.map(startNextRequestBlock),
+      streams: canary.requests < REQUESTS_PER_BLOCK ? metric.streams : metric.streams.map(resetPendingCohortCounts),
     };
   const explanation = `${formatFailureRates({ canary, stable })}. The canary fails for most of the cohort`;
   return { ...metric, verdict: { kind: 'failed', odds: null, explanation } };

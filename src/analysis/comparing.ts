@@ -1,11 +1,11 @@
-import { isCountingCohortTraffic } from '../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
 import type { ComparisonState, OpenReading, RecentReadings, WarmUp } from '../model/metric.ts';
 import type { ScrapeReading } from '../model/readings.ts';
 import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
-import { alignReadingsByTime, type ReadingPair } from './alignment.ts';
+import { alignCanaryAndStableScrapes, type ReadingPair } from './alignment.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
-import { sumReadings } from './counting.ts';
+import { sumScrapedRequestsAndFailures } from './counting.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from './dispersion-learning.ts';
 import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from './evidence.ts';
 import { updateLatencyProfiles } from './latency-profiles.ts';
@@ -23,7 +23,7 @@ const NO_RECENT_READINGS: RecentReadings = {
 };
 
 /** Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. */
-const getReadingRetentionMs = ({ plan }: Rollout): Ms => Math.max(45_000, 4 * plan.timings.counterMs);
+const getScrapeRetentionMs = ({ plan }: Rollout): Ms => Math.max(45_000, 4 * plan.timings.counterMs);
 
 /**
  * Returns the metric state without its provisional evidence, which was computed before all pods of the other version
@@ -39,10 +39,10 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
  * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
  * compared with that version's next requests.
  */
-export const withoutRecentReadings = ({ recent, ...metric }: MetricState): MetricState => {
+export const withoutRecentScrapes = ({ recent, ...metric }: MetricState): MetricState => {
   const { uncovered = [] } = recent ?? {};
   const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
-    addPendingCounts(stream, metric.subject, sumReadings(uncovered, index));
+    addPendingCounts(stream, metric.subject, sumScrapedRequestsAndFailures(uncovered, index));
   return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
 };
 
@@ -56,7 +56,7 @@ export interface ScrapedReadings {
  * Compares both versions' counts from one poll, and adds them to the evidence. The caller must first remove the
  * previous poll's provisional evidence from `metric`, with `withoutProvisionalEvidence`.
  */
-export const compareVersionReadings = (
+export const compareCanaryAndStableScrapes = (
   rollout: Rollout,
   spec: EvidenceSpec,
   metric: MetricState,
@@ -77,26 +77,26 @@ export const compareVersionReadings = (
   );
   const open = [...before.open, ...opened];
   const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
-  const isOneSided = isReferenceWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
-  if (rollout.phase === 'rolling-back' || isCountingCohortTraffic(rollout) || isOneSided) {
-    const pairs = toUnpairedReadings(open, scraped[getOtherVersion(subject)].readings);
+  const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
+  if (rollout.phase === 'rolling-back' || isCountingMatchedUserTraffic(rollout) || isOneSided) {
+    const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
     return {
-      ...addReadingPairs(rollout, spec, state, pairs),
-      recent: pruneRecentReadings(rollout, readings, NO_RECENT_READINGS, null),
+      ...addScrapePairsToEvidence(rollout, spec, state, pairs),
+      recent: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),
     };
   }
-  const aligned = alignReadingsByTime(open, {
+  const aligned = alignCanaryAndStableScrapes(open, {
     subject: readings[subject],
     reference: readings[getOtherVersion(subject)],
     targets: scraped[getOtherVersion(subject)].targets,
     scrapeMs: spec.store?.bucketMs ?? rollout.plan.timings.counterMs,
   });
-  const settled = addReadingPairs(rollout, spec, state, aligned.settled);
+  const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settled);
   const { streams, responses, latency } = settled;
   const settledState = aligned.provisional.length === 0 ? null : { streams, responses, latency };
   return {
-    ...addReadingPairs(rollout, spec, settled, aligned.provisional),
-    recent: pruneRecentReadings(rollout, readings, aligned, settledState),
+    ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisional),
+    recent: dropExpiredScrapes(rollout, readings, aligned, settledState),
   };
 };
 
@@ -104,7 +104,7 @@ export const compareVersionReadings = (
  * Lists both versions' scraped counts without aligning them in time. Used for an A/B test's cohort, during a rollback,
  * and when one version is planned to get no traffic.
  */
-const toUnpairedReadings = (
+const toUnalignedScrapeCounts = (
   open: readonly OpenReading[],
   reference: readonly ScrapeReading[],
 ): readonly ReadingPair[] => {
@@ -134,38 +134,42 @@ const toUnpairedReadings = (
   ];
 };
 
-const pruneRecentReadings = (
+const dropExpiredScrapes = (
   rollout: Rollout,
   readings: RecentReadings['readings'],
   { open, uncovered }: Pick<RecentReadings, 'open' | 'uncovered'>,
   settled: ComparisonState | null,
 ): RecentReadings => {
   const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
-  const oldest = open.reduce((at, { from }) => Math.min(at, from), newest - getReadingRetentionMs(rollout));
+  const oldest = open.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
   const keepRecent = (version: VersionRole): readonly ScrapeReading[] =>
     readings[version].filter(({ to }) => to >= oldest);
   return { readings: { stable: keepRecent('stable'), canary: keepRecent('canary') }, open, uncovered, settled };
 };
 
-const addReadingPairs = (
+const addScrapePairsToEvidence = (
   rollout: Rollout,
   spec: EvidenceSpec,
   metric: MetricState,
   pairs: readonly ReadingPair[],
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
-  const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingCohortTraffic(rollout);
+  const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
   const streams = metric.streams.map((stream, index) =>
     pairs.reduce((current, pair) => {
       const withSubjectCounts =
         pair.subject.failures.length === 0
           ? current
-          : addPendingCounts(current, subject, sumReadings([pair.subject], index));
+          : addPendingCounts(current, subject, sumScrapedRequestsAndFailures([pair.subject], index));
       const withBothCounts =
         pair.reference === null
           ? withSubjectCounts
-          : addPendingCounts(withSubjectCounts, getOtherVersion(subject), sumReadings([pair.reference], index));
-      return isAnalysed ? movePendingIntoEvidence(rollout, spec, withBothCounts, pair.step) : withBothCounts;
+          : addPendingCounts(
+              withSubjectCounts,
+              getOtherVersion(subject),
+              sumScrapedRequestsAndFailures([pair.reference], index),
+            );
+      return isAnalysed ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step) : withBothCounts;
     }, stream),
   );
   if (!isAnalysed) return { ...metric, streams };
@@ -195,7 +199,7 @@ const RETURN_STEPS = 2;
  * Adds the pending request and failure counts to the evidence. This waits until the other version has had a request,
  * unless the plan sends it no traffic.
  */
-const movePendingIntoEvidence = (
+const addPendingCountsToEvidence = (
   rollout: Rollout,
   spec: EvidenceSpec,
   stream: EvidenceStream,
@@ -204,7 +208,7 @@ const movePendingIntoEvidence = (
   const subject = getVersionUnderTest(rollout);
   const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[getOtherVersion(subject)]];
   const plannedCalibration = getMetricCalibration(rollout.plan.judgement, spec.name);
-  const isWithoutReference = isReferenceWithoutTraffic(rollout, subject);
+  const isWithoutReference = isOtherVersionWithoutTraffic(rollout, subject);
   const isReady =
     subjectCounts !== null && (isWithoutReference || (referenceCounts !== null && referenceCounts.requests > 0));
   if (!isReady) return stream;
@@ -246,7 +250,7 @@ const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts |
  * True if the plan sends all traffic to the version under test, and none to the other version. This is never inferred
  * from request counts, because they arrive late.
  */
-const isReferenceWithoutTraffic = ({ traffic, plan }: Rollout, subject: VersionRole): boolean =>
+const isOtherVersionWithoutTraffic = ({ traffic, plan }: Rollout, subject: VersionRole): boolean =>
   plan.abilities.unit === 'requests' && traffic.wanted.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
 
 export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): number =>
@@ -259,7 +263,7 @@ export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): num
 export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): number =>
   subject === 'canary'
     ? Math.max(0, Math.min(rollout.step, rollout.steps.length - 1))
-    : Number(isReferenceWithoutTraffic(rollout, subject));
+    : Number(isOtherVersionWithoutTraffic(rollout, subject));
 
 // New pods are slow at first because of empty caches, lazy connections and JIT compilation. Routers do not count by
 // pod, so the warm-up applies to the whole version, and restarts whenever it gets more ready pods.
@@ -272,7 +276,7 @@ const WARM_UP_MS = { started: 30_000, warm: 120_000 } as const;
 /** Each pod also needs this many requests to warm up, however long they take to arrive. */
 const WARM_UP_REQUESTS_PER_POD = 20;
 
-const classifyPodWarmth = ({ since, pods, requests }: WarmUp, { from }: ScrapeReading): OpenReading['warmth'] => {
+const classifyPodWarmUpStage = ({ since, pods, requests }: WarmUp, { from }: ScrapeReading): OpenReading['warmth'] => {
   if (from - since < WARM_UP_MS.started || requests < WARM_UP_REQUESTS_PER_POD * pods) return 'cold';
   return from - since < WARM_UP_MS.warm ? 'started' : 'warm';
 };
@@ -288,7 +292,7 @@ const trackPodWarmUp = (
   const pods = Math.max(1, rollout.observation?.[getVersionUnderTest(rollout)]?.ready ?? before?.pods ?? 1);
   let warmUp = before === undefined || pods > before.pods ? { since: now, pods, requests: 0 } : { ...before, pods };
   const newReadings = readings.map((reading) => {
-    const warmth = classifyPodWarmth(warmUp, reading);
+    const warmth = classifyPodWarmUpStage(warmUp, reading);
     warmUp = { ...warmUp, requests: warmUp.requests + (reading.to > warmUp.since ? reading.requests : 0) };
     return { ...reading, step, warmth };
   });

@@ -1,4 +1,4 @@
-import { getNextBucketBoundary, type TimeBuckets } from '../model/buckets.ts';
+import { getNextTimeBucketBoundary, type TimeBuckets } from '../model/buckets.ts';
 import { addRouteCounts, type ScrapeReading } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
@@ -6,13 +6,13 @@ import { hasStageFlag } from '../model/stage-flags.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import { isVersionWithoutUsers, withoutDuplicateScrapes } from './baseline.ts';
-import { compareVersionReadings, type ScrapedReadings, withoutProvisionalEvidence } from './comparing.ts';
+import { compareCanaryAndStableScrapes, type ScrapedReadings, withoutProvisionalEvidence } from './comparing.ts';
 import {
   type CountingOptions,
   countVersionRequests,
   findStableUpdateWindow,
   type PollCounts,
-  sumReadings,
+  sumScrapedRequestsAndFailures,
 } from './counting.ts';
 import { countScrapesPerPod } from './direct-scrape.ts';
 import { addRequestCounts } from './evidence.ts';
@@ -28,10 +28,10 @@ import {
 import { buildNewSeriesOptions, withAppPodNames } from './new-series.ts';
 import { findNonCounterSelectorKey } from './no-counter.ts';
 import {
+  addReferenceCountsToDispersionEstimate,
   createDispersionState,
   type PodScrapeCounts,
-  recordReferenceDispersion,
-  recordSubjectBursts,
+  recordFailureBurstsOfTestedVersion,
 } from './overdispersion.ts';
 import { trackSharedDegradation } from './overload.ts';
 import { countStepTraffic } from './step-traffic.ts';
@@ -73,7 +73,7 @@ export const updateCounterMetric = (
   const canary = updateVersionCounts(rollout, metric, 'canary', poll);
   const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
   const withObservedShare = updateObservedTrafficShare(stable.metric, [canary.gap, stable.gap]);
-  const withEvidence = compareVersionReadings(rollout, spec, withObservedShare, { canary, stable }, now);
+  const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
   const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
   const noDataReason = subject === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
   const dropped = [...canary.dropped, ...stable.dropped];
@@ -144,7 +144,7 @@ const buildCountingOptions = (
     update: findStableUpdateWindow(rollout, version),
     podStatus: observation?.[version] ?? null,
     podStatusAt: observation?.at ?? 0,
-    ...buildDelayedProviderOptions(rollout, metric, version),
+    ...buildTimeBucketCountingOptions(rollout, metric, version),
     now,
   };
 };
@@ -190,7 +190,8 @@ const learnBurstSize = (
 ): MetricState => {
   const calibration = getMetricCalibration(plan.judgement, metric.name);
   if (calibration.learns !== true) return metric;
-  const recordCounts = version === metric.subject ? recordSubjectBursts : recordReferenceDispersion;
+  const recordCounts =
+    version === metric.subject ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
   const listPodCounts = (index: number): readonly PodScrapeCounts[] =>
     analysed.map(({ pod, to, requests, failures }) => ({
       pod: pod ?? '',
@@ -257,7 +258,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
     ...stream,
     total: {
       ...stream.total,
-      [version]: addRequestCounts(stream.total[version], sumReadings(pollCounts.analysed, index)),
+      [version]: addRequestCounts(stream.total[version], sumScrapedRequestsAndFailures(pollCounts.analysed, index)),
     },
   })),
   step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.step) },
@@ -314,7 +315,7 @@ const getStepStartTime = (rollout: Rollout): Ms => rollout.steps.at(-1)?.started
 const NO_TIME: Readonly<Record<VersionRole, Ms>> = { stable: 0, canary: 0 };
 
 /** Returns how long a version's pods were counted, averaged over the pods. */
-const computeMeanCoveredMs = (verifiedReadings: readonly ScrapeReading[], pods: number): Ms => {
+const computeMeanScrapedMsPerPod = (verifiedReadings: readonly ScrapeReading[], pods: number): Ms => {
   const spans = new Map<string | null, readonly [from: Ms, to: Ms]>();
   for (const { pod, from, to } of verifiedReadings) {
     const [first, last] = spans.get(pod) ?? [from, to];
@@ -353,12 +354,12 @@ const recordRequestsForTrafficShare = (
   pods: number,
   scrapesByPod: readonly number[],
 ): Pick<MetricState, 'unshared' | 'quietScrapes'> => {
-  const { requests } = sumReadings(verifiedReadings);
+  const { requests } = sumScrapedRequestsAndFailures(verifiedReadings);
   const { ms = NO_TIME } = unshared;
   const pendingShare = {
     ...unshared,
     [version]: unshared[version] + requests,
-    ms: { ...ms, [version]: ms[version] + computeMeanCoveredMs(verifiedReadings, pods) },
+    ms: { ...ms, [version]: ms[version] + computeMeanScrapedMsPerPod(verifiedReadings, pods) },
   };
   if (version === 'stable' || verifiedReadings.length === 0) return { unshared: pendingShare, quietScrapes };
   return {
@@ -372,31 +373,31 @@ const recordRequestsForTrafficShare = (
  * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped if it may
  * contain mirrored requests, an A/B test's requests, or requests to stable's old version.
  */
-export const getDelayedProviderEvidenceStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
+export const getFirstAnalysedTimeBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
   const { steps, stage } = rollout;
-  if (getVersionUnderTest(rollout) === 'stable') return getNextBucketBoundary(provider, stage.since);
+  if (getVersionUnderTest(rollout) === 'stable') return getNextTimeBucketBoundary(provider, stage.since);
   const first = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
   const since = first?.startedAt ?? stage.since;
-  return first === steps[0] ? since : getNextBucketBoundary(provider, since);
+  return first === steps[0] ? since : getNextTimeBucketBoundary(provider, since);
 };
 
 /**
  * Returns the counting options that differ for a metrics provider with time buckets. Returns no overrides for other
  * providers.
  */
-const buildDelayedProviderOptions = (
+const buildTimeBucketCountingOptions = (
   rollout: Rollout,
   { name, toldUntil }: MetricState,
   version: VersionRole,
 ): Partial<CountingOptions> => {
   const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.store;
   if (provider === undefined) return {};
-  const since = Math.max(getDelayedProviderEvidenceStart(rollout, provider), toldUntil?.[version] ?? 0);
+  const since = Math.max(getFirstAnalysedTimeBucketStart(rollout, provider), toldUntil?.[version] ?? 0);
   return {
     since,
     stepSince: Math.max(since, rollout.steps.at(-1)?.startedAt ?? 0),
     scrapeMs: provider.bucketMs,
-    ignoreFirstMs: getNextBucketBoundary(provider, rollout.plan.judgement.ignoreFirstMs),
+    ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.judgement.ignoreFirstMs),
     bornAfter: undefined,
   };
 };

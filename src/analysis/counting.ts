@@ -3,12 +3,12 @@ import {
   LATENCY_SUM_KEY,
   REQUESTS_KEY,
   type ScrapeReading,
-  toLatencyBoundCountKey,
   toRouteCountKey,
+  toSlowRequestCountKey,
 } from '../model/readings.ts';
 import type { MetricState, RequestCounts, Rollout, SuspectedCounterReset, VersionStatus } from '../model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
-import { isSignalEnabled, type Signals } from '../model/signals.ts';
+import { isPresetCheckEnabled, type Signals } from '../model/signals.ts';
 import { hasStageFlag } from '../model/stage-flags.ts';
 import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
@@ -107,16 +107,16 @@ export const countVersionRequests = (
   options: CountingOptions,
 ): PollCounts => {
   const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
-  const groups = groupSeriesByRole(sample);
+  const groups = groupSeriesByCounterType(sample);
   const decreases = classifyCounterDecreases(metric, groups, options);
-  const extracted = extractAllIncrements(
+  const extracted = extractIncrementsOfAllSeries(
     metric.cursors,
     groups,
     { ...options, podScope: `pod|${arm}`, falls: decreases },
     arm,
   );
   const routes = metric.routes ?? signals?.routes ?? [];
-  const converted = toReadings(sample, extracted.sides, { bounds, signals, routes });
+  const converted = mergeIncrementsByScrape(sample, extracted.sides, { bounds, signals, routes });
   const { generated, kind } = sample;
   const load = { arm, signals, generated: generated ?? [], series: groups[0]?.series ?? [] };
   const userTraffic = withoutGeneratedLoad(converted.readings, extracted.cursors, {
@@ -124,7 +124,7 @@ export const countVersionRequests = (
     isHistogram: kind === 'buckets',
   });
   const { readings, cursors } = withoutProbeRequests(userTraffic.readings, userTraffic.cursors, options);
-  const totalCounts = sumReadings(readings);
+  const totalCounts = sumScrapedRequestsAndFailures(readings);
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
   // left out if they may come from the `load` input's generated requests.
@@ -136,10 +136,10 @@ export const countVersionRequests = (
     lives: recordContainerInstanceAfterReset(metric, decreases, options),
     readings,
     analysed: readings.filter(
-      (reading) => reading.to > analysedSince && shouldAnalyseReading(reading, cursors, options),
+      (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
     ),
     routes: converted.routes,
-    step: sumReadings(readings.filter(({ to }) => to > stepSince)),
+    step: sumScrapedRequestsAndFailures(readings.filter(({ to }) => to > stepSince)),
     all:
       signals === undefined && generated === undefined ? addRequestCounts(totalCounts, firstScrapeCounts) : totalCounts,
     pods: scrapes.length,
@@ -160,7 +160,7 @@ export const countVersionRequests = (
 export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
   if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
   const remaining = { ...cursors };
-  for (const { role, series } of groupSeriesByRole(sample)) {
+  for (const { role, series } of groupSeriesByCounterType(sample)) {
     for (const { id } of series) {
       const key = `${role}|${sample.arm}|${id}`;
       const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
@@ -174,7 +174,7 @@ export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: Read
  * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
  * histogram bound.
  */
-export const sumReadings = (
+export const sumScrapedRequestsAndFailures = (
   readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
   stream = 0,
 ): RequestCounts => ({
@@ -223,7 +223,7 @@ const listLatestScrapeTimes = (
   return [...lastScrapeByPod.values()].filter((at) => newest - at <= MAX_SCRAPE_INTERVALS_APART * scrapeMs);
 };
 
-const extractAllIncrements = (
+const extractIncrementsOfAllSeries = (
   initialCursors: Cursors,
   groups: readonly SeriesGroup[],
   options: Omit<IncrementOptions, 'scope'>,
@@ -247,7 +247,7 @@ const isInIgnoreFirstPeriod = (
   { arm, ignoreFirstMs }: CountingOptions,
 ): boolean => ignoreFirstMs > 0 && to <= (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
 
-const mayReadingIncludeOldVersion = (
+const mayScrapeIncludeOldVersion = (
   { pod, from }: ScrapeReading,
   cursors: Cursors,
   { arm, update }: CountingOptions,
@@ -256,8 +256,8 @@ const mayReadingIncludeOldVersion = (
   from < update.to &&
   (pod === null || (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
 
-const shouldAnalyseReading = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean =>
-  !isInIgnoreFirstPeriod(reading, cursors, options) && !mayReadingIncludeOldVersion(reading, cursors, options);
+const shouldAnalyseScrape = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean =>
+  !isInIgnoreFirstPeriod(reading, cursors, options) && !mayScrapeIncludeOldVersion(reading, cursors, options);
 
 /**
  * Counts the canary pods that were scraped more than once. The number of ready pods would be too high, because a new
@@ -387,7 +387,7 @@ interface SeriesGroup {
  * Groups a sample's series into requests, failures, histogram buckets and latency sums, with the requests first. The id
  * of each bucket series is prefixed with its bound and a space.
  */
-const groupSeriesByRole = (sample: CounterSample): readonly SeriesGroup[] => {
+const groupSeriesByCounterType = (sample: CounterSample): readonly SeriesGroup[] => {
   if (sample.kind === 'counters')
     return [
       { role: 'requests', series: sample.requests },
@@ -431,7 +431,7 @@ const readRouteAndStatus = (id: string, signals: Signals | undefined, namedRoute
   if (signals === undefined) return { route: '', status: null };
   const labels = parseSeriesLabels(id);
   const route = readRouteFromLabels(labels, signals.routeLabels);
-  if (isSignalEnabled(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
+  if (isPresetCheckEnabled(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
   if (namedRoutes.size < MAX_NAMED_ROUTES) namedRoutes.add(route);
   const status = labels.get(signals.statusLabel ?? '')?.toLowerCase() ?? '';
   return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: isHttpStatusOrZero(status) ? status : null };
@@ -455,7 +455,7 @@ const addSlowRequestCounts = (
   const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
   const countSlowerThan = (bound: number | undefined): number =>
     bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
-  for (const bound of seriesBounds) addRouteCount(draft, toLatencyBoundCountKey(bound), route, countSlowerThan(bound));
+  for (const bound of seriesBounds) addRouteCount(draft, toSlowRequestCountKey(bound), route, countSlowerThan(bound));
   for (const [index, bound] of bounds.entries())
     draft.failures[index] =
       (draft.failures[index] ?? 0) + countSlowerThan(seriesBounds.find((seriesBound) => seriesBound >= (bound ?? 0)));
@@ -479,9 +479,9 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
 
 /**
  * Merges counter increments into one set of counts per target and scrape. `extracted` holds the increments of each
- * series group, in the order of `groupSeriesByRole`. A scrape with only probe requests is kept, with zero requests.
+ * series group, in the order of `groupSeriesByCounterType`. A scrape with only probe requests is kept, with zero requests.
  */
-const toReadings = (
+const mergeIncrementsByScrape = (
   sample: CounterSample,
   extracted: readonly ExtractedIncrements[],
   options: ReadingOptions,

@@ -97,7 +97,7 @@ export const updateEvidence = (
     observation.frozen === null
       ? compareErrorRates(subject, reference)
       : compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(evidence.reference, 1));
-  const starts = startTestForNewStep(evidence, observation.step, settings);
+  const starts = startSequentialTestForNewStep(evidence, observation.step, settings);
   const updateLimitTest = (logs: readonly number[], tally: RequestCounts, limit: number | null): readonly number[] =>
     limit === null
       ? []
@@ -128,7 +128,11 @@ export const updateEvidence = (
  * Starts a separate sequential test when a step is seen for the first time. A step beyond the planned number gets no
  * test, because that test would have no weight in the evidence score.
  */
-const startTestForNewStep = ({ starts }: Evidence, step: number, { steps }: EvidenceSettings): Evidence['starts'] =>
+const startSequentialTestForNewStep = (
+  { starts }: Evidence,
+  step: number,
+  { steps }: EvidenceSettings,
+): Evidence['starts'] =>
   starts.some((start) => start.step === step) || starts.length >= Math.max(1, steps)
     ? starts
     : [...starts, { step, logs: createZeroArray(ALTERNATIVE_RATIOS), subject: ZERO_COUNTS, reference: ZERO_COUNTS }];
@@ -140,7 +144,7 @@ const repeatLogRatios = (logRatios: readonly number[], times: number): readonly 
   Array.from({ length: times }, () => logRatios).flat();
 
 /** Returns the share of all requests that went to the version under test. */
-const computeSubjectTrafficShare = (subject: RequestCounts, reference: RequestCounts): number =>
+const computeTestedVersionTrafficShare = (subject: RequestCounts, reference: RequestCounts): number =>
   subject.requests / (subject.requests + reference.requests);
 
 /**
@@ -158,7 +162,7 @@ const computeTwoSampleLogRatios = (
   { tolerance, phi }: EvidenceSettings,
 ): readonly number[] => {
   if (subject.requests === 0 || reference.requests === 0) return createZeroArray(ALTERNATIVE_RATIOS);
-  const w = computeSubjectTrafficShare(subject, reference);
+  const w = computeTestedVersionTrafficShare(subject, reference);
   const totalFailures = subject.failures + reference.failures;
   const nullLogTerm = Math.log1p((tolerance - 1) * w);
   return ALTERNATIVE_RATIOS.map(
@@ -207,7 +211,7 @@ const computeUpperBoundLogRatios = (
   phi: number,
 ): readonly number[] => {
   if (subject.requests === 0 || reference.requests === 0) return createZeroArray(UPPER_BOUND_MULTIPLES);
-  const w = computeSubjectTrafficShare(subject, reference);
+  const w = computeTestedVersionTrafficShare(subject, reference);
   const totalFailures = subject.failures + reference.failures;
   return UPPER_BOUND_MULTIPLES.map(
     (multiple) => (totalFailures * Math.log1p((multiple - 1) * w) - subject.failures * Math.log(multiple)) / phi,
@@ -223,14 +227,14 @@ const mixLikelihoodRatios = (logs: readonly number[]): number =>
  */
 const combinePerStepScores = (starts: readonly (readonly number[])[], steps: number): number => {
   const plannedStarts = starts.slice(0, Math.max(1, steps));
-  const startedWeight = plannedStarts.reduce((sum, _, index) => sum + getStepTestWeight(index, steps), 0);
+  const startedWeight = plannedStarts.reduce((sum, _, index) => sum + getStepWeightInEvidenceScore(index, steps), 0);
   return plannedStarts.reduce(
-    (sum, logs, index) => sum + getStepTestWeight(index, steps) * mixLikelihoodRatios(logs),
+    (sum, logs, index) => sum + getStepWeightInEvidenceScore(index, steps) * mixLikelihoodRatios(logs),
     Math.max(0, 1 - startedWeight),
   );
 };
 
-const getStepTestWeight = (index: number, steps: number): number => {
+const getStepWeightInEvidenceScore = (index: number, steps: number): number => {
   const laterSteps = Math.max(0, steps - 1);
   const firstWeight = laterSteps === 0 ? 1 : FIRST_STEP_WEIGHT;
   if (index === 0) return firstWeight;
@@ -261,7 +265,7 @@ export const computeEvidenceScore = (evidence: Evidence, { steps, ceiling, floor
     ceiling === null
       ? flooredScore
       : (1 - CEILING_TEST_WEIGHT) * flooredScore +
-        CEILING_TEST_WEIGHT * computeCeilingScore(evidence, 'subject', steps);
+        CEILING_TEST_WEIGHT * computeEvidenceOfExceedingCeiling(evidence, 'subject', steps);
   return Math.min(odds, MAX_EVIDENCE_SCORE);
 };
 
@@ -270,8 +274,11 @@ export const computeEvidenceScore = (evidence: Evidence, { steps, ceiling, floor
  * set. A separate test starts at each of the plan's `steps`, because the version may only exceed the ceiling in a later
  * step.
  */
-export const computeCeilingScore = ({ ceiling }: Evidence, version: 'subject' | 'reference', steps = 1): number =>
-  Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
+export const computeEvidenceOfExceedingCeiling = (
+  { ceiling }: Evidence,
+  version: 'subject' | 'reference',
+  steps = 1,
+): number => Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
 
 /**
  * Finds the step whose sequential test has the strongest evidence against the version under test. `against` selects the
@@ -289,7 +296,7 @@ export const findStepWithStrongestEvidence = (
   if (startWithAllFailures !== undefined && startWithAllFailures !== starts[0]) return startWithAllFailures;
   const logs = against === 'ceiling' ? splitLogRatiosByStep(ceiling.subject) : starts.map((start) => start.logs);
   const contributions = logs.map(
-    (startLogs, index) => getStepTestWeight(index, steps) * mixLikelihoodRatios(startLogs),
+    (startLogs, index) => getStepWeightInEvidenceScore(index, steps) * mixLikelihoodRatios(startLogs),
   );
   return starts[contributions.indexOf(Math.max(...contributions))] ?? null;
 };

@@ -14,8 +14,8 @@ import { type BasisPoints, type Ms, ok, problem, type Result } from '../util/uni
 import { type MetricHistory, runBacktest } from './backtest.ts';
 import { DIRECT_SCRAPE_INTERVAL_MS } from './direct-scrape.ts';
 import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from './evidence.ts';
-import { listPodIntervals } from './history.ts';
-import { findAwaitedMetricsProvider } from './providers/planned-buckets.ts';
+import { listPodCountsPerScrapeInterval } from './history.ts';
+import { findDelayedMetricsProviderToAwait } from './providers/planned-buckets.ts';
 import { computeMinStepDuration } from './query-windows.ts';
 import { withoutProbesInHistory } from './user-history.ts';
 import { analyseMetrics, buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
@@ -31,7 +31,7 @@ interface ForecastInput {
 
 /**
  * Forecasts a plan's sensitivity and false positives. `samples` is stable's history over `askedMs`, from
- * `MetricsProvider.readHistory`. Returns null if no metric uses the sequential test.
+ * `MetricsProvider.readHistory`. Returns null if no metric uses the sequential test, or with `route: selector`.
  */
 export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
   const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
@@ -67,7 +67,7 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
   judgement: plan.judgement,
   sampleMs: plan.timings.sampleMs,
   scrapeMs: plan.timings.minWindowMs / 4,
-  ...getProviderTimingOverrides(plan),
+  ...getTimeBucketForecastTimings(plan),
   ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.ahead?.metrics.includes(name)) && {
     sampleMs: DIRECT_SCRAPE_INTERVAL_MS,
     scrapeMs: DIRECT_SCRAPE_INTERVAL_MS,
@@ -78,8 +78,8 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
  * If one metrics provider reports late and in time buckets, the forecast assumes that timing for all metrics. It then
  * never promises a faster detection than the rollout can deliver.
  */
-const getProviderTimingOverrides = (plan: Plan): Partial<ForecastSchedule> => {
-  const provider = findAwaitedMetricsProvider({
+const getTimeBucketForecastTimings = (plan: Plan): Partial<ForecastSchedule> => {
+  const provider = findDelayedMetricsProviderToAwait({
     ...plan,
     metrics: plan.metrics.filter(({ kind }) => kind === 'counted'),
   });
@@ -120,11 +120,11 @@ const forecastMetric = (
   return ok({
     history,
     profile,
-    powerAnalysis: { kind: 'known', ...historyStats, ...forecastDetectionsAndCost(profile, schedule) },
+    powerAnalysis: { kind: 'known', ...historyStats, ...forecastDetectionTimesAndFailedRequests(profile, schedule) },
   });
 };
 
-const forecastDetectionsAndCost = (
+const forecastDetectionTimesAndFailedRequests = (
   profile: TrafficProfile,
   schedule: ForecastSchedule,
 ): Pick<MetricPowerAnalysis, 'steps' | 'whole' | 'cost'> => ({
@@ -134,7 +134,7 @@ const forecastDetectionsAndCost = (
     sights: estimateDetectionTimes(profile, schedule, index, index),
   })),
   whole: estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
-  cost: estimateTotalFailureCost(profile, schedule),
+  cost: estimateCostOfFullyBrokenCanary(profile, schedule),
 });
 
 const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): MetricHistory => ({
@@ -142,7 +142,7 @@ const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample
   calibration,
   streams: (spec.kind === 'counted' ? [null] : calibration.bounds).map((bound) => ({
     bound,
-    ticks: listPodIntervals(sample, bound),
+    ticks: listPodCountsPerScrapeInterval(sample, bound),
   })),
 });
 
@@ -192,18 +192,18 @@ const suggestFirstWeight = (
   const weight = Math.ceil(share / unit) * unit;
   if (weight >= (second?.share ?? 1) * 10_000) return null;
   const [now, better] = [
-    estimateTotalFailureCost(profile, schedule),
-    estimateTotalFailureCost(profile, {
+    estimateCostOfFullyBrokenCanary(profile, schedule),
+    estimateCostOfFullyBrokenCanary(profile, {
       ...schedule,
       steps: [{ ...first, share: weight / 10_000 }, ...schedule.steps.slice(1)],
     }),
   ];
-  return now !== null && better !== null && isCostMuchLower(now, better)
+  return now !== null && better !== null && savesManyFailedRequests(now, better)
     ? { kind: 'first-weight', weight, now, better }
     : null;
 };
 
-const isCostMuchLower = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): boolean =>
+const savesManyFailedRequests = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): boolean =>
   improvedCost.requests <= currentCost.requests / 2 &&
   currentCost.requests - improvedCost.requests >= MIN_SAVED_REQUESTS;
 
@@ -244,10 +244,12 @@ const findSmallestDetectableRegression = (detections: readonly Detection[]): num
 const suggestDirectScraping = (profile: TrafficProfile, schedule: ForecastSchedule): ForecastAdvice | null => {
   if (schedule.scrapeMs < 5 * SECOND) return null;
   const [now, better] = [
-    estimateTotalFailureCost(profile, schedule),
-    estimateTotalFailureCost(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
+    estimateCostOfFullyBrokenCanary(profile, schedule),
+    estimateCostOfFullyBrokenCanary(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
   ];
-  return now !== null && better !== null && isCostMuchLower(now, better) ? { kind: 'sooner', now, better } : null;
+  return now !== null && better !== null && savesManyFailedRequests(now, better)
+    ? { kind: 'sooner', now, better }
+    : null;
 };
 
 // The power analysis below estimates which regressions a plan detects, and when.
@@ -320,7 +322,7 @@ const listPossibleRegressions = ({ rates }: TrafficProfile): readonly Regression
  * Estimates the time and requests until a canary that fails every request is rolled back. Returns null if the plan ends
  * first.
  */
-export const estimateTotalFailureCost = (
+export const estimateCostOfFullyBrokenCanary = (
   profile: TrafficProfile,
   schedule: ForecastSchedule,
 ): TotalFailureCost | null => {

@@ -4,14 +4,14 @@
 import type { GeneratedRequest } from '../model/load.ts';
 import {
   FAILED_KEY,
-  listCountedRoutes,
+  listHttpRoutesInRequestCounts,
   parseRouteCountKey,
   REQUESTS_KEY,
   type ScrapeReading,
   toRouteCountKey,
 } from '../model/readings.ts';
 import type { Series } from '../model/sample.ts';
-import { isSignalEnabled, type Signals } from '../model/signals.ts';
+import { isPresetCheckEnabled, type Signals } from '../model/signals.ts';
 import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import type { Cursors } from './increments.ts';
@@ -70,7 +70,7 @@ const matchesRouteTemplate = (route: string, path: string): boolean => {
 };
 
 const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly string[] => {
-  const routes = listCountedRoutes(counts).toSorted(
+  const routes = listHttpRoutesInRequestCounts(counts).toSorted(
     (a, b) => (counts[toRouteCountKey(REQUESTS_KEY, b)] ?? 0) - (counts[toRouteCountKey(REQUESTS_KEY, a)] ?? 0),
   );
   const matchingRoutes = routes.includes(path) ? [path] : routes.filter((route) => matchesRouteTemplate(route, path));
@@ -118,12 +118,12 @@ const subtractLoadFromHistogram = (reading: ScrapeReading, maxRequests: number, 
   return { ...reading, requests, failures, counts: Object.fromEntries(counts) };
 };
 
-const subtractLoadFromReading = (
+const subtractGeneratedLoadFromScrape = (
   reading: ScrapeReading,
   memory: PollMemory,
   { arm, generated, isHistogram, signals }: GeneratedLoadOptions,
 ): ScrapeReading => {
-  const dropsProbes = isSignalEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
+  const dropsProbes = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
   const podRequests = generated.filter(({ pod, path }) => pod === reading.pod && !(dropsProbes && isProbeRoute(path)));
   let rest = reading;
   for (const [kind, sentRequests] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
@@ -157,7 +157,9 @@ export const withoutGeneratedLoad = (
   detectWhetherLoadIsCounted(memory, options);
   const isCounted = memory[IS_LOAD_COUNTED_KEY]?.[1] !== 0;
   return {
-    readings: isCounted ? readings.map((reading) => subtractLoadFromReading(reading, memory, options)) : readings,
+    readings: isCounted
+      ? readings.map((reading) => subtractGeneratedLoadFromScrape(reading, memory, options))
+      : readings,
     cursors: memory,
   };
 };

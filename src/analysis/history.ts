@@ -28,9 +28,9 @@ interface SignedSeries {
  * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
  * decreases, because the cause may be a reset or a second Prometheus replica.
  */
-export const listPodIntervals = (sample: Sample, bound: number | null): readonly PodInterval[] => {
+export const listPodCountsPerScrapeInterval = (sample: Sample, bound: number | null): readonly PodInterval[] => {
   const pods = new Map<string, SignedSeries[]>();
-  for (const signedSeries of listSignedSeries(sample, bound)) {
+  for (const signedSeries of listRequestAndFailureSeries(sample, bound)) {
     const pod = signedSeries.series.pod ?? '';
     const podSeries = pods.get(pod);
     if (podSeries === undefined) pods.set(pod, [signedSeries]);
@@ -39,7 +39,7 @@ export const listPodIntervals = (sample: Sample, bound: number | null): readonly
   return [...pods].flatMap(([pod, podSeries]) => sumSeriesPerScrape(pod, podSeries));
 };
 
-const listSignedSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
+const listRequestAndFailureSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
   if (sample.kind === 'counters')
     return [
       ...sample.requests.map((series): SignedSeries => ({ total: 'requests', sign: 1, series })),

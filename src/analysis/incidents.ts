@@ -52,7 +52,7 @@ export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms
         addRequestCounts(blocks.get(getBlockIndex(interval)) ?? ZERO_COUNTS, interval),
       );
 
-  const incidents = findOutlierEpisodes(blocks)
+  const incidents = findErrorRateOutlierPeriods(blocks)
     .sort((a, b) => b.deviation - a.deviation)
     .filter(({ isSevere }, rank) => isSevere || rank < MAX_INCIDENTS);
   // An incident starts and ends in the middle of a time window, so the windows before and after it are removed too.
@@ -65,7 +65,7 @@ export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms
  * Finds the periods whose error rate is far from the median. If an incident fills most of the history, the healthy
  * period is found instead. That does no harm, because removing it also leaves a steady error rate.
  */
-const findOutlierEpisodes = (blocks: ReadonlyMap<number, RequestCounts>): Episode[] => {
+const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>): Episode[] => {
   const rates = [...blocks.values()].map(computeFailureRatio).sort((a, b) => a - b);
   const medianRate = rates[(rates.length - 1) >> 1] ?? 0;
   const episodes: Episode[] = [];

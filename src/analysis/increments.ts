@@ -88,9 +88,9 @@ export const extractCounterIncrements = (
     if (first === undefined) continue;
     const startPoint =
       next[key] ??
-      inferZeroPointOfNewSeries(currentSeries, first, options) ??
-      inferZeroPointOnKnownPod(first, next[`${options.podScope}|${pod ?? ''}`], options.scrapeMs) ??
-      inferZeroPointOfNewPod(first, options);
+      inferCounterStartOfNewSeries(currentSeries, first, options) ??
+      inferCounterStartOnKnownPod(first, next[`${options.podScope}|${pod ?? ''}`], options.scrapeMs) ??
+      inferCounterStartOfNewPod(first, options);
     if (startPoint === null && isSeriesNewInRollout(currentSeries, first, options)) started += first[1];
     const from = startPoint ?? first;
     const rest = startPoint === null ? points.slice(1) : points;
@@ -283,7 +283,7 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
       options.since,
     )[0];
     const earliest = firstSeenByPod[podKey];
-    const firstSeenAt = first === undefined ? undefined : (inferZeroPointOfNewPod(first, options)?.[0] ?? first[0]);
+    const firstSeenAt = first === undefined ? undefined : (inferCounterStartOfNewPod(first, options)?.[0] ?? first[0]);
     if (firstSeenAt !== undefined && (earliest === undefined || firstSeenAt < earliest[0]))
       firstSeenByPod[podKey] = [firstSeenAt, 0];
   }
@@ -313,7 +313,7 @@ const listUnprocessedPoints = (
  * starting value is unknown. The series must appear more than 1.5 scrape intervals after the pod did, because two
  * targets in one pod are scraped at different moments.
  */
-const inferZeroPointOnKnownPod = (
+const inferCounterStartOnKnownPod = (
   first: readonly [Ms, number],
   podFirstSeen: readonly [Ms, number] | undefined,
   scrapeMs: Ms,
@@ -323,12 +323,12 @@ const inferZeroPointOnKnownPod = (
 const isSeriesNewInRollout = (series: Series, [at]: Point, options: IncrementOptions): boolean =>
   at > options.since && options.isNew?.(series) === true;
 
-const inferZeroPointOfNewSeries = (series: Series, first: Point, options: IncrementOptions): Point | null =>
+const inferCounterStartOfNewSeries = (series: Series, first: Point, options: IncrementOptions): Point | null =>
   options.firstSince !== undefined && isSeriesNewInRollout(series, first, options)
     ? [Math.min(first[0], Math.max(options.firstSince, first[0] - options.scrapeMs)), 0]
     : null;
 
-const inferZeroPointOfNewPod = ([at]: Point, { bornAfter, scrapeMs }: IncrementOptions): Point | null =>
+const inferCounterStartOfNewPod = ([at]: Point, { bornAfter, scrapeMs }: IncrementOptions): Point | null =>
   bornAfter === undefined || at <= bornAfter ? null : [Math.max(bornAfter, at - scrapeMs), 0];
 
 /** Impossible counter values are skipped, because they would produce sums that JSON cannot represent. */

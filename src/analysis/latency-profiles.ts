@@ -5,15 +5,15 @@ import {
   addRouteCounts,
   getRouteCount,
   LATENCY_SUM_KEY,
-  listCountedLatencyBounds,
-  listCountedRoutes,
+  listHistogramBoundsInCounts,
+  listHttpRoutesInRequestCounts,
   parseRouteCountKey,
   REQUESTS_KEY,
   type RouteCounts,
   scaleRouteCounts,
-  sumOverRoutes,
-  toLatencyBoundCountKey,
+  sumCountsOverHttpRoutes,
   toRouteCountKey,
+  toSlowRequestCountKey,
 } from '../model/readings.ts';
 import type { Ms } from '../util/units.ts';
 import type { ReadingPair } from './alignment.ts';
@@ -23,7 +23,7 @@ import type { ReadingPair } from './alignment.ts';
  *
  * A profile also holds each route's request count and latency sum, and the number of requests above each bound
  * (`>BOUND`). The other version's values are scaled to the request count of the version under test, and stored under
- * the keys from `toReferenceKey`.
+ * the keys from `toReferenceVersionCountKey`.
  */
 export const VARIANCE_KEYS = { sum: 'middles', squares: 'squares' } as const;
 /**
@@ -31,7 +31,7 @@ export const VARIANCE_KEYS = { sum: 'middles', squares: 'squares' } as const;
  * latency is. Here n counts the requests of the version under test, and m those of the other version.
  */
 export const REFERENCE_VARIANCE_WEIGHT_KEY = 'inexact';
-export const toReferenceKey = (countName: string): string => `reference:${countName}`;
+export const toReferenceVersionCountKey = (countName: string): string => `reference:${countName}`;
 
 /** After this time, the requests in the `recent` latency profile have half their weight. */
 const HALF_LIFE_MS: Ms = 15_000;
@@ -54,12 +54,12 @@ interface LatencyMoments {
  * is estimated in the same way.
  */
 const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMoments => {
-  const bounds = listCountedLatencyBounds(counts).filter(
-    (bound) => toRouteCountKey(toLatencyBoundCountKey(bound), route) in counts,
+  const bounds = listHistogramBoundsInCounts(counts).filter(
+    (bound) => toRouteCountKey(toSlowRequestCountKey(bound), route) in counts,
   );
   const requestsAbove = [
     getRouteCount(counts, REQUESTS_KEY, route),
-    ...bounds.map((bound) => getRouteCount(counts, toLatencyBoundCountKey(bound), route)),
+    ...bounds.map((bound) => getRouteCount(counts, toSlowRequestCountKey(bound), route)),
   ];
   let [middles, squares] = [0, 0];
   for (const [index, bound] of bounds.entries()) {
@@ -81,9 +81,9 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMome
 
 const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCounts => {
   const { sum, middles, squares } = estimateLatencyMoments(counts, route);
-  const slowCounts = listCountedLatencyBounds(counts).map((bound) => [
-    toRouteCountKey(toLatencyBoundCountKey(bound), ''),
-    getRouteCount(counts, toLatencyBoundCountKey(bound), route),
+  const slowCounts = listHistogramBoundsInCounts(counts).map((bound) => [
+    toRouteCountKey(toSlowRequestCountKey(bound), ''),
+    getRouteCount(counts, toSlowRequestCountKey(bound), route),
   ]);
   return {
     [toRouteCountKey(LATENCY_SUM_KEY, route)]: sum,
@@ -93,7 +93,7 @@ const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCoun
   };
 };
 
-const mergeAllRoutes = (counts: RouteCounts): RouteCounts =>
+const mergeCountsOfAllRoutes = (counts: RouteCounts): RouteCounts =>
   addRouteCounts(
     Object.entries(counts).map(([key, count]) => ({ [toRouteCountKey(parseRouteCountKey(key)[0], '')]: count })),
   );
@@ -105,13 +105,17 @@ const mergeAllRoutes = (counts: RouteCounts): RouteCounts =>
 const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts, history: RouteCounts): RouteCounts => {
   const findReferenceCounts = (route: string): RouteCounts | undefined =>
     [reference, history].find((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
-  const routes = listCountedRoutes(subject).filter((route) => findReferenceCounts(route) !== undefined);
+  const routes = listHttpRoutesInRequestCounts(subject).filter((route) => findReferenceCounts(route) !== undefined);
   const comparableRequests = routes.reduce((sum, route) => sum + getRouteCount(subject, REQUESTS_KEY, route), 0);
   const areRenamed =
-    2 * comparableRequests < sumOverRoutes(subject, REQUESTS_KEY) &&
-    sumOverRoutes(subject, REQUESTS_KEY) >= MIN_ROUTE_REQUESTS;
-  if (areRenamed && listCountedRoutes(subject).some((route) => route !== ''))
-    return buildPairedLatencyProfile(mergeAllRoutes(subject), mergeAllRoutes(reference), mergeAllRoutes(history));
+    2 * comparableRequests < sumCountsOverHttpRoutes(subject, REQUESTS_KEY) &&
+    sumCountsOverHttpRoutes(subject, REQUESTS_KEY) >= MIN_ROUTE_REQUESTS;
+  if (areRenamed && listHttpRoutesInRequestCounts(subject).some((route) => route !== ''))
+    return buildPairedLatencyProfile(
+      mergeCountsOfAllRoutes(subject),
+      mergeCountsOfAllRoutes(reference),
+      mergeCountsOfAllRoutes(history),
+    );
   return addRouteCounts(
     routes.flatMap((route) => {
       const source = findReferenceCounts(route) ?? {};
@@ -128,7 +132,7 @@ const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts,
           [toRouteCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: subjectRequests ** 2 / referenceRequests,
         },
         buildRouteLatencyProfile(subject, route),
-        Object.fromEntries(scaledEntries.map(([key, count]) => [toReferenceKey(key), count])),
+        Object.fromEntries(scaledEntries.map(([key, count]) => [toReferenceVersionCountKey(key), count])),
       ];
     }),
   );

@@ -189,7 +189,7 @@ interface SignalScore {
   readonly odds: number;
 }
 
-const scoreLoadSignals = (requests: readonly RequestState[]): readonly SignalScore[] =>
+const computeLoadTestEvidenceScores = (requests: readonly RequestState[]): readonly SignalScore[] =>
   requests.flatMap((state, index) =>
     LOAD_SIGNALS.map((signal) => ({
       index,
@@ -217,7 +217,7 @@ const findLoadTestFailure = (
   requests: readonly RequestState[],
   { load, judgement }: LoadAnalysisOptions,
 ): LoadState['failure'] => {
-  const scores = scoreLoadSignals(requests).map((score) =>
+  const scores = computeLoadTestEvidenceScores(requests).map((score) =>
     score.evidence.subject.failures < judgement.minFailures ? { ...score, odds: Math.min(1, score.odds) } : score,
   );
   const odds = scores.reduce((sum, score) => sum + score.odds, 0) / scores.length;
@@ -231,7 +231,7 @@ const findLoadTestFailure = (
   };
 };
 
-export const applyLoadRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
+export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
   const { load, judgement } = options;
   const describeFailure = ({ request, response }: LoadResult): string | null => {
     const plannedRequest = load.requests[request];
@@ -249,7 +249,7 @@ export const applyLoadRound = (state: LoadState, round: LoadRound, options: Load
     const requestResults = results.filter((result) => result.request === index);
     return updateLoadRequestState(state.requests[index] ?? INITIAL_REQUEST_STATE, request, requestResults, options);
   });
-  const isSuspect = scoreLoadSignals(requests).some(
+  const isSuspect = computeLoadTestEvidenceScores(requests).some(
     ({ index, signal, evidence, odds }) =>
       odds >= HOLD_LIMITS.odds && evidence.subject.failures > (state.requests[index]?.[signal].subject.failures ?? 0),
   );

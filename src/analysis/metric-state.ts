@@ -20,7 +20,7 @@ const ZERO_COUNTS_BY_VERSION: Readonly<Record<VersionRole, RequestCounts>> = {
 export const createMetricState = (name: string, bounds: readonly (number | null)[]): MetricState => ({
   name,
   nextAt: 0,
-  streams: bounds.map((bound) => createEvidenceStream(bound)),
+  streams: bounds.map((bound) => createSequentialTestState(bound)),
   failuresByPod: {},
   doubts: [],
   subject: 'canary',
@@ -44,7 +44,7 @@ export const createMetricState = (name: string, bounds: readonly (number | null)
   lives: {},
 });
 
-export const createEvidenceStream = (bound: number | null): EvidenceStream => ({
+export const createSequentialTestState = (bound: number | null): EvidenceStream => ({
   bound,
   pending: { stable: null, canary: null },
   total: ZERO_COUNTS_BY_VERSION,
@@ -52,8 +52,8 @@ export const createEvidenceStream = (bound: number | null): EvidenceStream => ({
 });
 
 /** Clears the evidence of one error or latency test. The request totals and the learned burst size are kept. */
-const resetStreamEvidence = ({ bound, total, clumps }: EvidenceStream): EvidenceStream => ({
-  ...createEvidenceStream(bound),
+const resetSequentialTestEvidence = ({ bound, total, clumps }: EvidenceStream): EvidenceStream => ({
+  ...createSequentialTestState(bound),
   total,
   ...(clumps !== undefined && { clumps: { ...clumps, failures: 0, bursts: 0 } }),
 });
@@ -62,7 +62,7 @@ const resetStreamEvidence = ({ bound, total, clumps }: EvidenceStream): Evidence
  * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and a threshold
  * metric has none.
  */
-export const listAnalysedBounds = (
+export const listAnalysedLatencyBounds = (
   spec: MetricSpec,
   judgement: Rollout['plan']['judgement'],
 ): readonly (number | null)[] => {
@@ -108,7 +108,7 @@ export const NO_COMPARISON_STATE = {
 export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...metric,
   failedInAll: 0,
-  streams: metric.streams.map(resetStreamEvidence),
+  streams: metric.streams.map(resetSequentialTestEvidence),
   ...NO_COMPARISON_STATE,
 });
 

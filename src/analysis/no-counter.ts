@@ -19,7 +19,7 @@ export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean 
   if (points.length <= MIN_VALUE_CHANGES) return false;
   const values = points.map(([, value]) => value);
   const fallsAtEveryStride = Array.from({ length: MAX_PROMETHEUS_REPLICAS }, (_, index) => index + 1).every((stride) =>
-    hasRepeatedPartialDrops(values, stride),
+    hasRepeatedSmallValueDrops(values, stride),
   );
   return fallsAtEveryStride && !looksLikeInterleavedCounters(values);
 };
@@ -47,7 +47,7 @@ const measureLongestDecreasingSubsequence = (values: readonly number[]): number 
   return ends.length;
 };
 
-const hasRepeatedPartialDrops = (values: readonly number[], stride: number): boolean => {
+const hasRepeatedSmallValueDrops = (values: readonly number[], stride: number): boolean => {
   const falls = values.slice(stride).flatMap((value, index) => {
     const before = values[index] ?? value;
     return value === before ? [] : [value < before && value * 2 > before];

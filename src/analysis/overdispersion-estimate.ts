@@ -63,10 +63,10 @@ export const estimateDispersionAndTolerance = (
   canaryPods: number,
 ): OverdispersionEstimate => {
   const intervals = withoutIncidents(history, computeMedianScrapeInterval(history));
-  const blocks = buildTimeBlocksPerLength(intervals);
+  const blocks = groupCountsForEachWindowLength(intervals);
   const [shortestBlocks = []] = blocks;
   const phiOverTime = selectSignificantDispersion(
-    [groupNeighbouringBlocks(shortestBlocks)],
+    [groupNeighbouringTimeWindows(shortestBlocks)],
     MIN_NEIGHBOUR_STANDARD_ERRORS,
   );
   if (!canCompareFailuresByPod(shortestBlocks)) return { phi: phiOverTime, tolerance: DEFAULT_TOLERANCE };
@@ -95,7 +95,7 @@ export const estimateDispersionAndTolerance = (
  * removed first, because the failures of one client's sticky session look like an incident and must be measured.
  */
 export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
-  selectSignificantDispersion(buildTimeBlocksPerLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
+  selectSignificantDispersion(groupCountsForEachWindowLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
 
 export const sumRequestCounts = (cells: readonly RequestCounts[]): RequestCounts => {
   let [requests, failures] = [0, 0];
@@ -110,10 +110,10 @@ const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...sumR
 
 // --- Time blocks ------------------------------------------------------------------
 
-const buildTimeBlocksPerLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
+const groupCountsForEachWindowLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
   const scrapeMs = computeMedianScrapeInterval(intervals);
   return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) =>
-    groupIntoTimeBlocks(intervals, ms),
+    groupPodCountsByTimeWindow(intervals, ms),
   );
 };
 
@@ -124,7 +124,7 @@ const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
  * Groups each pod's counts into time windows of length `ms`. A scrape interval belongs to the window that contains its
  * midpoint, and is skipped if it is longer than two windows.
  */
-const groupIntoTimeBlocks = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
+const groupPodCountsByTimeWindow = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
   const blocks = new Map<number, Map<string, { requests: number; failures: number }>>();
   for (const { pod, from, to, requests, failures } of intervals) {
     if (requests === 0 || to - from > 2 * ms) continue;
@@ -145,7 +145,7 @@ const groupIntoTimeBlocks = (intervals: readonly PodInterval[], ms: Ms): readonl
  * Groups neighbouring time windows for comparison. Comparing neighbours reveals bursts of failures, but is hardly
  * affected by a slow or lasting change of the error rate.
  */
-const groupNeighbouringBlocks = (groups: readonly CellGroup[]): readonly CellGroup[] => [
+const groupNeighbouringTimeWindows = (groups: readonly CellGroup[]): readonly CellGroup[] => [
   ...Map.groupBy(groups.map(mergePodCounts), (_, index) => Math.floor(index / NEIGHBOUR_BLOCK_COUNT)).values(),
 ];
 
@@ -173,7 +173,7 @@ const selectSignificantDispersion = (
   standardErrors = MIN_STANDARD_ERRORS,
 ): number =>
   candidates.reduce((phi, groups) => {
-    const { value, error } = estimateDispersionOfGroups(groups);
+    const { value, error } = estimateDispersionFromFailureSplit(groups);
     return value > phi * (1 + Math.max(MIN_RELATIVE_INCREASE, standardErrors * error)) ? value : phi;
   }, 1);
 
@@ -185,12 +185,15 @@ const selectSignificantDispersion = (
  * pod, so one failure on a pod with few requests has little effect. The expected mean and variance are those of a
  * multinomial distribution.
  */
-const estimateDispersionOfGroups = (groups: readonly CellGroup[]): DispersionEstimate =>
-  toDispersionEstimate(groups.reduce(addGroupToDispersionSums, EMPTY_DISPERSION_SUMS));
+const estimateDispersionFromFailureSplit = (groups: readonly CellGroup[]): DispersionEstimate =>
+  toDispersionEstimate(groups.reduce(addFailureSplitToDispersionSums, EMPTY_DISPERSION_SUMS));
 
 export const EMPTY_DISPERSION_SUMS: DispersionSums = { failures: 0, deviation: 0, expected: 0, variance: 0 };
 
-export const addGroupToDispersionSums = (split: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
+export const addFailureSplitToDispersionSums = (
+  split: DispersionSums,
+  group: readonly RequestCounts[],
+): DispersionSums => {
   const { requests, failures } = sumRequestCounts(group);
   if (failures === 0) return split;
   let [deviation, squares, cubes] = [split.deviation, 0, 0];
@@ -238,7 +241,7 @@ const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number
     }
   }
   const cells = [...sums].map(([pod, { failures, expected }]) => ({ pod, failures, requests: expected }));
-  const { value, error } = estimateDispersionOfGroups([cells]);
+  const { value, error } = estimateDispersionFromFailureSplit([cells]);
   if (value <= phi * (1 + MIN_STANDARD_ERRORS * error)) return null;
   const totalFailures = sumRequestCounts(cells).failures;
   const squares = cells.reduce((sum, { requests }) => sum + requests ** 2, 0);

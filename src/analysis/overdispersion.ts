@@ -3,7 +3,11 @@ import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } fr
 import type { Calibration } from '../model/plan.ts';
 import type { Ms } from '../util/units.ts';
 import { addRequestCounts } from './evidence.ts';
-import { addGroupToDispersionSums, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';
+import {
+  addFailureSplitToDispersionSums,
+  EMPTY_DISPERSION_SUMS,
+  toDispersionEstimate,
+} from './overdispersion-estimate.ts';
 
 /** One pod's counts between two scrapes. `at` is the time of the second scrape. */
 export interface PodScrapeCounts extends RequestCounts {
@@ -55,7 +59,7 @@ export const createDispersionState = ({ phi }: Calibration): Overdispersion => (
   bursts: 0,
 });
 
-export const recordSubjectBursts = (
+export const recordFailureBurstsOfTestedVersion = (
   overdispersion: Overdispersion,
   counts: readonly PodScrapeCounts[],
 ): Overdispersion => {
@@ -68,14 +72,14 @@ export const recordSubjectBursts = (
  * Adds the counts of the reference version (usually stable) to the dispersion estimate, oldest first. They are grouped
  * into time windows of at least `scrapeMs`, so that a window can contain several pods.
  */
-export const recordReferenceDispersion = (
+export const addReferenceCountsToDispersionEstimate = (
   overdispersion: Overdispersion,
   counts: readonly PodScrapeCounts[],
   scrapeMs: Ms,
 ): Overdispersion => ({
   ...overdispersion,
   views: DISPERSION_VIEWS.map((definition, index) =>
-    addCountsToDispersionView(
+    addCountsToDispersionWindows(
       overdispersion.views[index] ?? EMPTY_VIEW,
       definition,
       counts,
@@ -84,7 +88,7 @@ export const recordReferenceDispersion = (
   ),
 });
 
-const addCountsToDispersionView = (
+const addCountsToDispersionWindows = (
   view: DispersionView,
   { blocks, by }: (typeof DISPERSION_VIEWS)[number],
   counts: readonly PodScrapeCounts[],
@@ -96,7 +100,7 @@ const addCountsToDispersionView = (
     if (podCounts.requests === 0) continue;
     const shortBlock = Math.floor(podCounts.at / blockMs);
     if (Math.floor(shortBlock / blocks) > block) {
-      [split, block] = [addBlockToDispersionSums(split, [...cells]), Math.floor(shortBlock / blocks)];
+      [split, block] = [addTimeWindowToDispersionSums(split, [...cells]), Math.floor(shortBlock / blocks)];
       cells.clear();
     }
     const key = by === 'pod' ? podCounts.pod : String(shortBlock);
@@ -107,10 +111,10 @@ const addCountsToDispersionView = (
 };
 
 /** A time window with only one pod or scrape is skipped, because there is no split of failures to measure. */
-const addBlockToDispersionSums = (split: DispersionSums, cells: DispersionView['open']): DispersionSums =>
+const addTimeWindowToDispersionSums = (split: DispersionSums, cells: DispersionView['open']): DispersionSums =>
   cells.length < 2
     ? split
-    : addGroupToDispersionSums(
+    : addFailureSplitToDispersionSums(
         split,
         cells.map(([, tally]) => tally),
       );
@@ -119,10 +123,10 @@ const addBlockToDispersionSums = (split: DispersionSums, cells: DispersionView['
  * Reduces the dispersion estimate's unfinished time windows to sums before the state is saved. An unfinished window
  * holds counts for every pod, so the saved state would otherwise grow with the number of pods.
  */
-export const closeOpenDispersionBlocks = (overdispersion: Overdispersion): Overdispersion => ({
+export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): Overdispersion => ({
   ...overdispersion,
   views: overdispersion.views.map(({ split, block, open }) => ({
-    split: addBlockToDispersionSums(split, open),
+    split: addTimeWindowToDispersionSums(split, open),
     block,
     open: [],
   })),
@@ -137,7 +141,7 @@ export const estimateReferenceDispersion = (
   calibration: Calibration,
 ): { readonly phi: number; readonly confidence: number } => {
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
-    views.map(({ split, open }) => addBlockToDispersionSums(split, open));
+    views.map(({ split, open }) => addTimeWindowToDispersionSums(split, open));
   const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
   const [shortEstimate, longEstimate] = [toDispersionEstimate(primarySums), toDispersionEstimate(longByPod)];
   const shortPhi =

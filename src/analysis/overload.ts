@@ -2,11 +2,11 @@
 // nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
 // same, except that it is temporary.
 
-import { isCountingCohortTraffic } from '../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
 import type { MetricState, RequestCounts, Rollout } from '../model/rollout.ts';
-import { isSignalEnabled } from '../model/signals.ts';
+import { isPresetCheckEnabled } from '../model/signals.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { sumReadings } from './counting.ts';
+import { sumScrapedRequestsAndFailures } from './counting.ts';
 import { addRequestCounts, computeFailureRatio, computeKlDivergence } from './evidence.ts';
 import { getMsPerHistogramUnit } from './slowdown.ts';
 import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
@@ -51,8 +51,8 @@ const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, b
 export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recent, degraded } = metric;
   const isApplicable =
-    metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !isCountingCohortTraffic(rollout);
-  if (!isApplicable || recent === undefined || !isSignalEnabled(spec.signals, 'overload')) return metric;
+    metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
+  if (!isApplicable || recent === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
   const at = Math.max(recent.readings.canary.at(-1)?.to ?? 0, recent.readings.stable.at(-1)?.to ?? 0);
   if (at === 0) return metric;
   const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterMs);
@@ -62,7 +62,7 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
     const threshold = baseline === null ? null : computeDegradationThreshold(spec, bound, baseline);
     if (baseline === null || threshold === null) return [];
     const sumRecentCounts = (version: VersionRole): RequestCounts =>
-      sumReadings(
+      sumScrapedRequestsAndFailures(
         recent.readings[version].filter(({ to }) => to > at - windowMs),
         index,
       );

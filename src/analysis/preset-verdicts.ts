@@ -5,14 +5,14 @@ import {
   addRouteCounts,
   FAILED_KEY,
   getRouteCount,
-  listCountedRoutes,
+  listHttpRoutesInRequestCounts,
   REQUESTS_KEY,
   type RouteCounts,
+  sumCountsOverHttpRoutes,
   sumMatchingRouteCounts,
-  sumOverRoutes,
 } from '../model/readings.ts';
 import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../model/rollout.ts';
-import { isSignalEnabled, type PresetFailureCause, type Signals } from '../model/signals.ts';
+import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../model/signals.ts';
 import { isClientError } from '../promql/statuses.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio } from '../util/format.ts';
 import { usesStableBaseline } from './baseline.ts';
@@ -45,7 +45,7 @@ export const SIGNAL_THRESHOLD_FACTOR = 3;
  */
 const ROUTE_TOLERANCE = 2;
 
-const buildFailedSignalVerdict = (
+const buildFailedPresetCheckVerdict = (
   cause: PresetFailureCause,
   odds: number | null,
   explanation: string,
@@ -72,8 +72,8 @@ const findWorstRoute = ({
   signals,
   phi,
 }: SignalInput): (ResponseComparison & { readonly route: string }) | null => {
-  const routes = isSignalEnabled(signals, 'per-route')
-    ? listCountedRoutes(addRouteCounts(responses.map(({ canary }) => canary)))
+  const routes = isPresetCheckEnabled(signals, 'per-route')
+    ? listHttpRoutesInRequestCounts(addRouteCounts(responses.map(({ canary }) => canary)))
     : [];
   const comparisons = routes.map((route) => ({
     ...compareResponseCounts(responses, createRouteCountsSelector(route), { phi, tolerance: ROUTE_TOLERANCE }),
@@ -92,22 +92,22 @@ const checkRouteErrorRates: SignalCheck = (input) => {
   const threshold = SIGNAL_THRESHOLD_FACTOR * rollbackOdds;
   const explanation = `error rate on ${quoteRouteLabel(worst.route)}: ${formatFailureRates(worst)}. Evidence score ${formatEvidenceScore(worst.odds)}; rollback threshold ${threshold}`;
   if (worst.odds >= threshold && worst.canary.failures >= minFailures)
-    return buildFailedSignalVerdict('per-route', worst.odds, explanation);
+    return buildFailedPresetCheckVerdict('per-route', worst.odds, explanation);
   return rollout.suspectedMs < rollout.plan.timings.noDataMs ? { kind: 'held', odds: worst.odds, explanation } : null;
 };
 
-const checkClientErrorSignal: SignalCheck = ({ rollout, signals, metric, phi }) => {
-  if (!isSignalEnabled(signals, 'client-errors')) return null;
+const checkCanaryClientErrors: SignalCheck = ({ rollout, signals, metric, phi }) => {
+  if (!isPresetCheckEnabled(signals, 'client-errors')) return null;
   const odds = SIGNAL_THRESHOLD_FACTOR * rollout.plan.judgement.rollbackOdds;
   const regression = findClientErrorRegression(metric.responses ?? [], {
     odds,
     phi,
-    byRoute: isSignalEnabled(signals, 'per-route'),
+    byRoute: isPresetCheckEnabled(signals, 'per-route'),
   });
   if (regression === null) return null;
   const where = regression.route === null ? '' : ` on ${quoteRouteLabel(regression.route)}`;
   const text = `the canary returns ${regression.status}${where} where stable succeeds. Share of all requests: ${formatFailureRates(regression)}`;
-  return buildFailedSignalVerdict('client-errors', regression.odds, text);
+  return buildFailedPresetCheckVerdict('client-errors', regression.odds, text);
 };
 
 /**
@@ -120,9 +120,9 @@ const MAX_STRAY_PROBES = 3;
  * Prevents a pass if hardly any canary request succeeded, even when there are too few requests for a statistical test.
  */
 const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: { counts } }) => {
-  if (counts === undefined || !isSignalEnabled(signals, 'client-errors')) return null;
+  if (counts === undefined || !isPresetCheckEnabled(signals, 'client-errors')) return null;
   const countUnsuccessful = (versionCounts: RouteCounts): RequestCounts => ({
-    requests: sumOverRoutes(versionCounts, REQUESTS_KEY),
+    requests: sumCountsOverHttpRoutes(versionCounts, REQUESTS_KEY),
     failures: sumMatchingRouteCounts(
       versionCounts,
       (countName) => countName === FAILED_KEY || isClientError(countName),
@@ -136,12 +136,12 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
   // With `route: selector`, the test for client errors can never decide, because it needs traffic on both versions at
   // once. All users are on the canary, so the metric fails now instead of waiting for that test.
   return usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
-    ? buildFailedSignalVerdict('client-errors', null, explanation)
+    ? buildFailedPresetCheckVerdict('client-errors', null, explanation)
     : { kind: 'pending', odds: null, explanation };
 };
 
 const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan }, signals, metric: { traffic, isPartial } }) => {
-  const isApplicable = traffic !== undefined && isPartial !== true && isSignalEnabled(signals, 'unanswered');
+  const isApplicable = traffic !== undefined && isPartial !== true && isPresetCheckEnabled(signals, 'unanswered');
   const silence = isApplicable ? findCanaryIdlePeriod(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
@@ -150,10 +150,10 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan }, signals, metri
     const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
     return silence.ms < plan.timings.noDataMs
       ? { kind: 'held', odds: null, explanation: idleText }
-      : buildFailedSignalVerdict('no-users', null, idleText);
+      : buildFailedPresetCheckVerdict('no-users', null, idleText);
   }
   if (silence.hasAnswered)
-    return buildFailedSignalVerdict(
+    return buildFailedPresetCheckVerdict(
       'unanswered',
       null,
       `${state}. It served requests earlier, so it has started to hang`,
@@ -162,7 +162,7 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan }, signals, metri
     plan.abilities.unit === 'pods'
       ? 'keep-alive connections stay on stable'
       : 'users bypass the route or stay on stable';
-  return buildFailedSignalVerdict('no-users', null, `${state}. Either it hangs, or ${otherCause}`);
+  return buildFailedPresetCheckVerdict('no-users', null, `${state}. Either it hangs, or ${otherCause}`);
 };
 
 const checkUnansweredRequests: SignalCheck = ({ rollout, signals, metric: { traffic, isPartial } }) => {
@@ -173,7 +173,7 @@ const checkUnansweredRequests: SignalCheck = ({ rollout, signals, metric: { traf
   // With sticky sessions, the canary's share of the traffic lags behind its weight.
   const followsWeight = plan.target.sticky === undefined;
   const unansweredEvidence =
-    traffic !== undefined && areCountsComplete && followsWeight && isSignalEnabled(signals, 'unanswered')
+    traffic !== undefined && areCountsComplete && followsWeight && isPresetCheckEnabled(signals, 'unanswered')
       ? findUnansweredRequestEvidence(traffic, plan)
       : null;
   if (traffic === undefined || unansweredEvidence === null || unansweredEvidence.odds < plan.judgement.holdOdds)
@@ -181,11 +181,11 @@ const checkUnansweredRequests: SignalCheck = ({ rollout, signals, metric: { traf
   const { answered, due } = countServedAndExpectedRequests(traffic, plan);
   const explanation = `about ${formatRatio(1 - unansweredEvidence.responseRate)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatEvidenceScore(unansweredEvidence.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
   if (unansweredEvidence.odds >= plan.judgement.rollbackOdds)
-    return buildFailedSignalVerdict('unanswered', unansweredEvidence.odds, explanation);
+    return buildFailedPresetCheckVerdict('unanswered', unansweredEvidence.odds, explanation);
   return suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds: unansweredEvidence.odds, explanation } : null;
 };
 
-const checkSharedOverload: SignalCheck = ({ rollout, spec, metric: { degraded, streams } }) => {
+const checkSharedDependencyOverload: SignalCheck = ({ rollout, spec, metric: { degraded, streams } }) => {
   if (degraded === undefined) return null;
   const { index, ratio, since, at } = degraded;
   const bound = streams[index]?.bound ?? null;
@@ -199,7 +199,7 @@ const checkSharedOverload: SignalCheck = ({ rollout, spec, metric: { degraded, s
       explanation: `${state}. The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`,
     };
   const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
-  return buildFailedSignalVerdict(
+  return buildFailedPresetCheckVerdict(
     'overload',
     null,
     `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}`,
@@ -207,11 +207,11 @@ const checkSharedOverload: SignalCheck = ({ rollout, spec, metric: { degraded, s
 };
 
 const ERROR_METRIC_CHECKS = [
-  checkClientErrorSignal,
+  checkCanaryClientErrors,
   checkRouteErrorRates,
   checkCanaryServesUsers,
   checkUnansweredRequests,
-  checkSharedOverload,
+  checkSharedDependencyOverload,
   checkCanaryHasSuccesses,
 ];
 const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
@@ -220,7 +220,7 @@ const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held'
  * Combines the verdict on error rate or latency with the preset's additional checks, such as client errors and hanging
  * requests. Those checks can only make the verdict worse.
  */
-export const applyPresetSignals = (
+export const applyPresetChecksToVerdict = (
   rollout: Rollout,
   spec: EvidenceSpec,
   metric: MetricState,
@@ -232,7 +232,7 @@ export const applyPresetSignals = (
   const { phi } = withLearnedDispersion(getMetricCalibration(rollout.plan.judgement, spec.name), stream);
   const input = { rollout, spec, signals, metric, phi };
   if (verdict.kind === 'failed') return spec.kind === 'counted' ? appendWorstRouteToVerdict(input, verdict) : verdict;
-  const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkSharedOverload]).flatMap(
+  const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkSharedDependencyOverload]).flatMap(
     (check) => check(input) ?? [],
   );
   // A `pending` result of these checks only overrides a passing verdict. A step with too little traffic may move on

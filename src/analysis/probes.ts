@@ -8,7 +8,7 @@ import {
   type ScrapeReading,
   toRouteCountKey,
 } from '../model/readings.ts';
-import { isSignalEnabled, type Signals } from '../model/signals.ts';
+import { isPresetCheckEnabled, type Signals } from '../model/signals.ts';
 import { getHttpStatusClass, isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import type { Cursors } from './increments.ts';
@@ -38,7 +38,7 @@ const NOT_READY_STATUS = '503';
  * Removes up to `maxRequests` requests from the counts of one scrape interval. A null `status` means successes. A null
  * `route` means any route, starting with the busiest.
  */
-const subtractRequestsFromReading = (
+const subtractRequestsFromScrapeCounts = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string | null,
@@ -104,13 +104,13 @@ const subtractProbesAndScrapes = (
       estimateProbeCount(false) + (route === null ? perScrape : 0) + (memory[key]?.[1] ?? routeProbes.length);
     const before = rest.requests;
     if (isStarting)
-      rest = subtractRequestsFromReading(
+      rest = subtractRequestsFromScrapeCounts(
         rest,
         Math.floor(toSubtract + estimateProbeCount(true)),
         route,
         NOT_READY_STATUS,
       );
-    rest = subtractRequestsFromReading(
+    rest = subtractRequestsFromScrapeCounts(
       rest,
       Math.max(0, Math.floor(toSubtract) - (before - rest.requests)),
       route,
@@ -137,7 +137,7 @@ const subtractSmokeTestRequests = (
     const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
     if (!isPending || (routeLabels.length > 0 && isProbeRoute(route))) continue;
     const hasRouteCounts = toRouteCountKey(REQUESTS_KEY, route) in reading.counts;
-    const next = subtractRequestsFromReading(
+    const next = subtractRequestsFromScrapeCounts(
       rest,
       1,
       hasRouteCounts ? route : null,
@@ -158,7 +158,7 @@ export const withoutProbeRequests = (
   cursors: Cursors,
   { arm, signals, checks }: ProbeOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
-  if (!isSignalEnabled(signals, 'exclude-probes') || signals.podLabel === null) return { readings, cursors };
+  if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null) return { readings, cursors };
   const memory: PollMemory = { ...cursors };
   const userReadings = readings.map((reading) => {
     const rest = subtractProbesAndScrapes(reading, memory, arm, signals);

@@ -10,7 +10,7 @@ import {
   isAverageOverRange,
   isCounterRange,
   isProportionalToEventCount,
-  listVersionRangeSelectors,
+  listCanaryOrStableRangeSelectors,
   type RangeSelector,
 } from '../promql/ranges.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
@@ -20,7 +20,7 @@ const parseMetricPromql = ({ query, store, endpoint }: MeasuredSpec): Expression
   store === undefined && endpoint === undefined ? parsePromql(query) : null;
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
-const findEarliestRelevantTime = (
+const findEarliestQueryRangeStart = (
   rollout: Rollout,
   spec: MeasuredSpec,
   version: VersionRole,
@@ -45,8 +45,8 @@ export const shortenQueryRanges = (
   now: Ms,
 ): ShortenedQuery | null => {
   const expression = parseMetricPromql(spec);
-  const rangeSelectors = listVersionRangeSelectors(expression).filter(({ ms }) => ms > 0);
-  const at = findEarliestRelevantTime(rollout, spec, version, expression, rangeSelectors);
+  const rangeSelectors = listCanaryOrStableRangeSelectors(expression).filter(({ ms }) => ms > 0);
+  const at = findEarliestQueryRangeStart(rollout, spec, version, expression, rangeSelectors);
   if (at === null) return null;
   const seconds = Math.max(1, Math.floor((now - at) / 1_000));
   const tooLongRanges = rangeSelectors.filter(({ ms }) => ms >= (seconds + 1) * 1_000);
@@ -73,29 +73,30 @@ export const meetsProratedMinimum = (
 ): boolean => {
   if (spec.min === null || value <= 0 || value >= spec.min) return false;
   const expression = parseMetricPromql(spec);
-  const rangeSelectors = listVersionRangeSelectors(expression);
+  const rangeSelectors = listCanaryOrStableRangeSelectors(expression);
   if (rangeSelectors.length === 0 || !isProportionalToEventCount(expression)) return false;
   const shortestRangeMs = Math.min(...rangeSelectors.map(({ ms }) => ms));
   if (getVersionUnderTest(rollout) === 'canary')
     return (
       rangeSelectors.every(({ functionName }) => functionName === 'rate') &&
-      value >= spec.min * computeCanaryRangeCoverage(rollout, shortestRangeMs, isShortened, now)
+      value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, shortestRangeMs, isShortened, now)
     );
   const isRate = rangeSelectors.every(
     ({ functionName }) => functionName === 'irate' || (functionName === 'rate' && isShortened),
   );
-  const rangeShare = isRate ? 1 : computeRangeCoverage(now - rollout.stage.since, shortestRangeMs);
+  const rangeShare = isRate ? 1 : computeElapsedShareOfQueryRange(now - rollout.stage.since, shortestRangeMs);
   const trafficShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
   return value >= spec.min * rangeShare * trafficShare;
 };
 
-const computeRangeCoverage = (elapsed: Ms, range: Ms): number => (range === 0 ? 1 : Math.min(1, elapsed / range));
+const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
+  range === 0 ? 1 : Math.min(1, elapsed / range);
 
 /**
  * Returns the share of a query's range for which the canary has data. PromQL's `rate` reads too low by this factor. It
  * divides by the whole range, but has no data before a new pod's first scrape or after its latest.
  */
-const computeCanaryRangeCoverage = (
+const computeQueryRangeShareWithCanaryData = (
   { traffic, plan, startedAt }: Rollout,
   range: Ms,
   isShortened: boolean,
@@ -103,7 +104,7 @@ const computeCanaryRangeCoverage = (
 ): number => {
   const elapsed = now - (traffic.firstAt ?? startedAt);
   const scrapedMs = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
-  return computeRangeCoverage(scrapedMs, isShortened ? Math.min(range, now - startedAt) : range);
+  return computeElapsedShareOfQueryRange(scrapedMs, isShortened ? Math.min(range, now - startedAt) : range);
 };
 
 /** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */

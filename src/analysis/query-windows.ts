@@ -30,7 +30,7 @@ export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan
  * adding pods, the new pods have no earlier points. The return of traffic to the updated stable also needs its own
  * window.
  */
-const needsWindowWithinStep = ({ steps, abilities }: Plan, hold: HoldStep): boolean =>
+const mustQueryWindowStayWithinStep = ({ steps, abilities }: Plan, hold: HoldStep): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
 
 /**
@@ -44,7 +44,7 @@ export const computeFirstQueryDelay = (plan: Plan, hold: HoldStep, query: string
   if (lookback === 'nothing') return computeTimeForScrapes(plan, 1);
   const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
   return Math.max(
-    computeTimeForScrapes(plan, needsWindowWithinStep(plan, hold) ? 2 : 1),
+    computeTimeForScrapes(plan, mustQueryWindowStayWithinStep(plan, hold) ? 2 : 1),
     Math.min(interval, minWindowMs),
   );
 };
@@ -68,7 +68,7 @@ export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string)
   if (lookback === 'range') return null;
   // A point from the moment when the weight was applied does not reflect that weight yet.
   if (lookback === 'nothing') return { points: 1, minHoldMs: INGESTION_DELAY_MS, isWindowWithinStep: false };
-  const isAlone = needsWindowWithinStep(plan, hold);
+  const isAlone = mustQueryWindowStayWithinStep(plan, hold);
   const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
   const leastMs = Math.max(INGESTION_DELAY_MS, Math.min(interval, plan.timings.minWindowMs));
   return { points: isAlone ? 2 : 1, minHoldMs: leastMs, isWindowWithinStep: isAlone };

@@ -4,15 +4,15 @@ import type { LatencyProfiles } from '../model/metric.ts';
 import {
   getRouteCount,
   LATENCY_SUM_KEY,
-  listCountedLatencyBounds,
-  listCountedRoutes,
+  listHistogramBoundsInCounts,
+  listHttpRoutesInRequestCounts,
   REQUESTS_KEY,
   type RouteCounts,
-  sumOverRoutes,
-  toLatencyBoundCountKey,
+  sumCountsOverHttpRoutes,
+  toSlowRequestCountKey,
 } from '../model/readings.ts';
 import type { LatencySpec } from '../model/spec.ts';
-import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceKey, VARIANCE_KEYS } from './latency-profiles.ts';
+import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEYS } from './latency-profiles.ts';
 import { scorePoissonExcess } from './poisson.ts';
 
 /**
@@ -77,16 +77,18 @@ interface MeanLatencyComparison {
 
 const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
   const requests = getRouteCount(profile, REQUESTS_KEY, route);
-  const [subjectStats, referenceStats] = [(countName: string): string => countName, toReferenceKey].map((toKey) => {
-    const getMean = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
-    return {
-      mean: getMean(LATENCY_SUM_KEY),
-      variance: Math.max(
-        getMean(VARIANCE_KEYS.squares) - getMean(VARIANCE_KEYS.sum) ** 2,
-        (MIN_RELATIVE_SPREAD * getMean(LATENCY_SUM_KEY)) ** 2,
-      ),
-    };
-  });
+  const [subjectStats, referenceStats] = [(countName: string): string => countName, toReferenceVersionCountKey].map(
+    (toKey) => {
+      const getMean = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
+      return {
+        mean: getMean(LATENCY_SUM_KEY),
+        variance: Math.max(
+          getMean(VARIANCE_KEYS.squares) - getMean(VARIANCE_KEYS.sum) ** 2,
+          (MIN_RELATIVE_SPREAD * getMean(LATENCY_SUM_KEY)) ** 2,
+        ),
+      };
+    },
+  );
   const [subjectVariance, referenceVariance] = [subjectStats?.variance ?? 0, referenceStats?.variance ?? 0];
   const variance =
     Math.max(subjectVariance, referenceVariance) / requests +
@@ -113,7 +115,7 @@ const findMeanLatencySlowdown = (
   { factor, minIncrease, needsSignificance }: SlowdownThreshold,
   byRoute: boolean,
 ): Slowdown | null => {
-  const routes = listCountedRoutes(profile)
+  const routes = listHttpRoutesInRequestCounts(profile)
     .map((route) => compareRouteMeanLatency(profile, route))
     .filter(({ requests }) => requests > 0);
   const isSlower = ({ requests, subject, reference, variance }: MeanLatencyComparison): boolean => {
@@ -136,7 +138,9 @@ const findMeanLatencySlowdown = (
 
 const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
   Object.keys(profile).flatMap((key) =>
-    key.startsWith(toReferenceKey('>')) ? [Number.parseFloat(key.slice(toReferenceKey('>').length))] : [],
+    key.startsWith(toReferenceVersionCountKey('>'))
+      ? [Number.parseFloat(key.slice(toReferenceVersionCountKey('>').length))]
+      : [],
   );
 
 /**
@@ -144,11 +148,14 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
  * has above a much lower bound. A small shift across one bucket boundary cannot cause that.
  */
 const findTailLatencySlowdown = (profile: RouteCounts, { factor, minIncrease }: SlowdownThreshold): Slowdown | null => {
-  const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * sumOverRoutes(profile, REQUESTS_KEY));
+  const minSlowRequests = Math.max(
+    MIN_SLOWDOWN_REQUESTS,
+    MIN_TAIL_SHARE * sumCountsOverHttpRoutes(profile, REQUESTS_KEY),
+  );
   const isSlower = (bound: number): boolean => {
-    const slowRequests = getRouteCount(profile, toLatencyBoundCountKey(bound), '');
+    const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
-      const expected = getRouteCount(profile, toReferenceKey(toLatencyBoundCountKey(lower)), '');
+      const expected = getRouteCount(profile, toReferenceVersionCountKey(toSlowRequestCountKey(lower)), '');
       const isApart = bound >= factor * lower && bound - lower >= minIncrease;
       return (
         isApart &&
@@ -157,12 +164,12 @@ const findTailLatencySlowdown = (profile: RouteCounts, { factor, minIncrease }: 
       );
     });
   };
-  return listCountedLatencyBounds(profile).some(isSlower) ? { kind: 'tail' } : null;
+  return listHistogramBoundsInCounts(profile).some(isSlower) ? { kind: 'tail' } : null;
 };
 
 const findSlowdownAboveBound = (profile: RouteCounts, bound: number, needsSignificance: boolean): Slowdown | null => {
-  const slowRequests = getRouteCount(profile, toLatencyBoundCountKey(bound), '');
-  const expected = getRouteCount(profile, toReferenceKey(toLatencyBoundCountKey(bound)), '');
+  const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+  const expected = getRouteCount(profile, toReferenceVersionCountKey(toSlowRequestCountKey(bound)), '');
   const minScore = needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0;
   return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > minScore ? { kind: 'tail' } : null;
 };
@@ -220,6 +227,7 @@ export const classifySlowdown = (
     findRelevantSlowdown(recent) ??
     (findRelevantSlowdown(recent, false) === null ? null : findRelevantSlowdown(started));
   if (slowdown === null) return { kind: 'none' };
-  const wasFastWhenWarm = sumOverRoutes(warm, REQUESTS_KEY) >= 100 && findRelevantSlowdown(warm, false) === null;
+  const wasFastWhenWarm =
+    sumCountsOverHttpRoutes(warm, REQUESTS_KEY) >= 100 && findRelevantSlowdown(warm, false) === null;
   return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
 };

@@ -1,5 +1,5 @@
 // Counts the requests that each version served in each step, over exactly the same time range.
-import { isCountingCohortTraffic } from '../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
 import type { StepTraffic, TrafficCounts } from '../model/metric.ts';
 import type { ScrapeReading } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
@@ -40,7 +40,7 @@ interface WeightPeriod {
  * Lists the period during which each weight applied. The first entry covers the time before the first step, and the
  * last entry the time after the last step.
  */
-const listWeightPeriods = ({ steps, phase, traffic }: Rollout): readonly WeightPeriod[] => {
+const listCanaryWeightTimeRanges = ({ steps, phase, traffic }: Rollout): readonly WeightPeriod[] => {
   const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
   return [
@@ -62,7 +62,7 @@ const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPe
  * Estimates a version's requests in a time range with one canary weight. A scrape interval that spans two weights is
  * split in proportion to the traffic that each weight would send.
  */
-const estimateRequestsInSlice = (
+const estimateRequestsInTimeRange = (
   readings: readonly ScrapeReading[],
   version: VersionRole,
   slice: WeightPeriod,
@@ -81,12 +81,12 @@ const estimateRequestsInSlice = (
 };
 
 /** Returns the time up to which all live scrape targets have been counted. */
-const getFullyScrapedUntil = (readings: readonly ScrapeReading[], scrapeMs: Ms): Ms => {
+const getTimeAllTargetsWereScraped = (readings: readonly ScrapeReading[], scrapeMs: Ms): Ms => {
   const lastScrapeTimes = [...new Map(readings.map(({ pod, to }) => [pod, to])).values()];
   return Math.min(...lastScrapeTimes.filter((at) => Math.max(...lastScrapeTimes) - at <= 2 * scrapeMs));
 };
 
-const addTrafficSlice = (
+const addRequestsToStepTraffic = (
   before: TrafficCounts,
   slice: WeightPeriod,
   { canary, stable }: Readonly<Record<VersionRole, number>>,
@@ -125,7 +125,7 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   if (
     !isApplicable ||
     metric.subject !== 'canary' ||
-    isCountingCohortTraffic(rollout) ||
+    isCountingMatchedUserTraffic(rollout) ||
     canary.length === 0 ||
     stable.length === 0
   )
@@ -134,21 +134,21 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   // scrape, so the canary would otherwise appear to serve too few.
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
   const until = Math.min(
-    getFullyScrapedUntil(canary, timings.counterMs),
-    getFullyScrapedUntil(stable, timings.counterMs),
+    getTimeAllTargetsWereScraped(canary, timings.counterMs),
+    getTimeAllTargetsWereScraped(stable, timings.counterMs),
   );
   const before = metric.traffic ?? { until: 0, steps: [], silence: NO_SILENCE };
   const from = Math.max(before.until, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
   if (until <= from) return metric;
-  const periods = listWeightPeriods(rollout);
+  const periods = listCanaryWeightTimeRanges(rollout);
   const traffic = periods
     .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(until, period.to) }))
     .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
     .reduce(
       (accumulated, slice) =>
-        addTrafficSlice(accumulated, slice, {
-          canary: estimateRequestsInSlice(canary, 'canary', slice, periods),
-          stable: estimateRequestsInSlice(stable, 'stable', slice, periods),
+        addRequestsToStepTraffic(accumulated, slice, {
+          canary: estimateRequestsInTimeRange(canary, 'canary', slice, periods),
+          stable: estimateRequestsInTimeRange(stable, 'stable', slice, periods),
         }),
       before,
     );

@@ -177,7 +177,7 @@ const explainOldVersionInQuery = (
  * old version was also outside the thresholds, and the query still includes its data. This happens when the release is
  * a fix.
  */
-export const explainInheritedBreach = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
+export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
   const lastResult = rollout.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);

@@ -4,7 +4,7 @@ import type { Sample } from '../model/sample.ts';
 import type { Spec } from '../model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
-import { listPodIntervals } from './history.ts';
+import { listPodCountsPerScrapeInterval } from './history.ts';
 
 /** Stable's history must be at least this long to give a reliable request rate. */
 const MIN_HISTORY_MS: Ms = 2 * 60_000;
@@ -31,7 +31,7 @@ export const checkTrafficIsSufficient = (where: string, history: Sample | null, 
       : describeRolloutTrafficShortage(rate, spec);
   return shortage === null
     ? null
-    : createFinding('metrics-low-traffic', where, shortage.message, withLoadAdvice(shortage.advice, spec), {
+    : createFinding('metrics-low-traffic', where, shortage.message, appendGeneratedLoadAdvice(shortage.advice, spec), {
         cannotSucceed: true,
       });
 };
@@ -40,7 +40,7 @@ export const checkTrafficIsSufficient = (where: string, history: Sample | null, 
  * Appends the advice to generate requests with the `load` input. The advice includes `on-no-data: ignore`, because
  * generated requests do not count for the metric, which would still lack data.
  */
-const withLoadAdvice = (advice: string | null, { load }: PlanSpec): string => {
+const appendGeneratedLoadAdvice = (advice: string | null, { load }: PlanSpec): string => {
   const prefix = advice === null ? '' : `${advice}. `;
   return load === undefined
     ? `${prefix}To analyse generated requests instead, set \`on-no-data: ignore\` and add these inputs, with a path that users request:\n${LOAD_SNIPPET}`
@@ -103,7 +103,7 @@ const estimateRequestsAtWeight = (rate: number, weight: number, ms: Ms): number 
 
 /** Returns stable's requests per millisecond, or null if its history is too short. */
 export const computeHistoricalRequestRate = (history: Sample | null): number | null => {
-  const intervals = history === null ? [] : listPodIntervals(history, null);
+  const intervals = history === null ? [] : listPodCountsPerScrapeInterval(history, null);
   const from = intervals.reduce((earliest, interval) => Math.min(earliest, interval.from), Number.POSITIVE_INFINITY);
   const to = intervals.reduce((latest, interval) => Math.max(latest, interval.to), 0);
   return to - from < MIN_HISTORY_MS ? null : intervals.reduce((sum, { requests }) => sum + requests, 0) / (to - from);

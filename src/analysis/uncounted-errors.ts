@@ -49,7 +49,7 @@ export const trackUncountedServerErrors = (
   if (spec.kind !== 'counted' || spec.signals !== undefined || spec.store !== undefined) return metric;
   if (firstAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
   const since = firstAt + rollout.plan.judgement.ignoreFirstMs;
-  const isExcluded = buildDeliberateExclusionFilter(spec, getSample);
+  const isExcluded = buildExcludedFailureSeriesFilter(spec, getSample);
   const updateVersion = (version: VersionRole): UncountedErrors =>
     addUncountedErrors(
       metric.uncounted?.[version] ?? { errors: 0, counted: 0, until: since },
@@ -96,7 +96,7 @@ const addUncountedErrors = (
  * `route="/pay"`. An `=` or `=~` matcher that no series satisfies is ignored, because it may be a typo. Returns null if
  * `failures` and `requests` use different metrics.
  */
-const buildDeliberateExclusionFilter = (
+const buildExcludedFailureSeriesFilter = (
   spec: CountedSpec,
   getSample: SampleLookup,
 ): ((series: Series) => boolean) | null => {

@@ -1,8 +1,8 @@
 // Infers from stable's history which probes the app counts, and removes them from that history.
 import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
-import { type CountedProbe, isSignalEnabled, type Signals } from '../model/signals.ts';
+import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../model/signals.ts';
 import type { Ms } from '../util/units.ts';
-import { listPodIntervals, type PodInterval } from './history.ts';
+import { listPodCountsPerScrapeInterval, type PodInterval } from './history.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from './new-series.ts';
 import { isProbeRoute, readRouteFromLabels } from './routes.ts';
 
@@ -30,8 +30,8 @@ const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries 
 const getSeriesRoute = (series: Series, { routeLabels }: Signals): string =>
   readRouteFromLabels(parseSeriesLabels(series.id), routeLabels);
 
-const listRouteIntervals = (sample: Sample, signals: Signals, route: string | null): readonly PodInterval[] =>
-  listPodIntervals(
+const listScrapeIntervalsForRoute = (sample: Sample, signals: Signals, route: string | null): readonly PodInterval[] =>
+  listPodCountsPerScrapeInterval(
     mapSampleSeries(withAppPodNames(sample, signals), (series) =>
       route === null || getSeriesRoute(series, signals) === route ? series : withZeroValues(series),
     ),
@@ -96,7 +96,8 @@ export const selectProbesCountedByApp = (
   probes: readonly CountedProbe[],
 ): readonly CountedProbe[] =>
   [...Map.groupBy(probes, ({ route }) => route)].flatMap(([route, routeProbes]) =>
-    history === null || doRequestsAlwaysCoverProbes(listRouteIntervals(history, signals, route), routeProbes, 0)
+    history === null ||
+    doRequestsAlwaysCoverProbes(listScrapeIntervalsForRoute(history, signals, route), routeProbes, 0)
       ? routeProbes
       : [],
   );
@@ -107,7 +108,7 @@ export const selectProbesCountedByApp = (
  * remove real user requests.
  */
 export const detectWhetherScrapesAreCounted = (history: Sample | null, signals: Signals): Signals['scrapes'] => {
-  const intervals = history === null ? [] : listRouteIntervals(history, signals, null);
+  const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, null);
   if (intervals.length === 0) return 'maybe';
   const estimateProbeCount = ({ from, to }: PodInterval): number =>
     withoutStartupProbes(signals.probes).reduce((sum, { everyMs }) => sum + (to - from) / everyMs, 0);
@@ -126,7 +127,7 @@ const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 
  * Estimates how many of the requests between each point and the previous one were health probes. The result is keyed by
  * the point's time.
  */
-const estimateProbesPerPoint = (
+const estimateHealthProbesPerScrape = (
   { points }: Series,
   probes: readonly CountedProbe[],
   perScrape: number,
@@ -162,7 +163,7 @@ const subtractProbesFromSeries = <AnySeries extends Series | BucketSeries>(
  * with its successes.
  */
 export const withoutProbesInHistory = (history: Sample, signals: Signals | undefined): Sample => {
-  if (!isSignalEnabled(signals, 'exclude-probes')) return history;
+  if (!isPresetCheckEnabled(signals, 'exclude-probes')) return history;
   let sample = mapSampleSeries(withAppPodNames(history, signals), (series) =>
     isProbeRoute(getSeriesRoute(series, signals)) ? withZeroValues(series) : series,
   );
@@ -176,7 +177,7 @@ export const withoutProbesInHistory = (history: Sample, signals: Signals | undef
       podSeries.sort((a, b) => getTotalIncrease(b) - getTotalIncrease(a)).slice(0, 1),
     );
     const probesBySeries = new Map(
-      busiest.map((series) => [series.id, estimateProbesPerPoint(series, probes, perScrape)]),
+      busiest.map((series) => [series.id, estimateHealthProbesPerScrape(series, probes, perScrape)]),
     );
     if (probes.length + perScrape > 0)
       sample = mapSampleSeries(sample, (series) =>

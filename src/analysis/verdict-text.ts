@@ -87,7 +87,8 @@ export const formatEvidenceScore = (odds: number): string => {
 };
 
 /** Returns the noun for the bad events that a metric counts, for use in messages. */
-const getFailureNoun = ({ spec }: ScoredMetric): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
+const getFailuresOrSlowRequestsLabel = ({ spec }: ScoredMetric): string =>
+  spec.kind === 'latency' ? 'slow requests' : 'failures';
 
 const formatFailureRate = ({ requests, failures }: RequestCounts): string =>
   requests === 0 ? 'without requests' : formatRate(failures, requests);
@@ -173,15 +174,15 @@ const formatCeiling = ({ spec }: ScoredMetric): string => {
   return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
 };
 
-const describeBurstAllowance = (metric: ScoredMetric): string => {
+const describeFailureBurstAllowance = (metric: ScoredMetric): string => {
   const { calibration, strongestStream } = metric;
   const { phi } = withLearnedDispersion(calibration, strongestStream);
   const size = Number(phi.toPrecision(2));
   if (phi < 1.05) return '';
   return strongestStream.clumps !== undefined &&
     estimateReferenceDispersion(strongestStream.clumps, calibration).phi < phi
-    ? `. The score allows for possible bursts of ${size} ${getFailureNoun(metric)}`
-    : `. The score allows for bursts of about ${size} ${getFailureNoun(metric)}`;
+    ? `. The score allows for possible bursts of ${size} ${getFailuresOrSlowRequestsLabel(metric)}`
+    : `. The score allows for bursts of about ${size} ${getFailuresOrSlowRequestsLabel(metric)}`;
 };
 
 const isDryRunMetric = ({ spec }: ScoredMetric, { judgement }: AnalysisContext): boolean =>
@@ -218,7 +219,7 @@ export const buildFailedVerdict = (
 ): MetricVerdict => ({
   kind: 'failed',
   odds,
-  explanation: `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeSinglePodFailures(metric, context)}${describeBurstAllowance(metric)}${describeMeanLatency(metric, context)}`,
+  explanation: `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`,
 });
 
 export const buildObviousFailureVerdict = (
@@ -242,7 +243,7 @@ const describeSinglePodFailures = (metric: ScoredMetric, { subject, canaryPods }
   if (subject !== 'canary' || canaryPods <= 1) return '';
   const [pod, ...otherPods] = Object.keys(metric.state.failuresByPod);
   if (pod === undefined || otherPods.length > 0 || !POD_NAME_PATTERN.test(pod)) return '';
-  return `. All ${getFailureNoun(metric)} were on ${pod}, one of ${canaryPods} pods`;
+  return `. All ${getFailuresOrSlowRequestsLabel(metric)} were on ${pod}, one of ${canaryPods} pods`;
 };
 
 export const buildHeldVerdict = (
@@ -263,8 +264,8 @@ export const buildHeldVerdict = (
   const holdReason =
     odds < rollbackOdds
       ? `${describeWeightHold(metric, context)} while the evidence is inconclusive`
-      : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailureNoun(metric)}`;
-  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeBurstAllowance(metric)}. ${holdReason}`;
+      : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
+  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeFailureBurstAllowance(metric)}. ${holdReason}`;
   return { kind: 'held', odds, explanation };
 };
 
@@ -355,7 +356,7 @@ const describeMissingRequiredEvidence = (
 };
 
 const describeTooFewFailures = (metric: ScoredMetric): string =>
-  `Too few ${getFailureNoun(metric)} for a confidence bound`;
+  `Too few ${getFailuresOrSlowRequestsLabel(metric)} for a confidence bound`;
 
 const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
   `Less than ${bound}x ${formatVersionName(getOtherVersion(subject))}'s rate (95% confidence)`;
@@ -379,7 +380,7 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
     return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
   if (evidence.subject.failures === 0)
     return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(computeZeroFailureUpperBound(evidence, withLearnedDispersion(calibration, mostInformativeStream).phi))} (95% confidence)`;
-  if (isClearlyBetterThanReference(evidence))
+  if (isClearlyBetterThanOtherVersion(evidence))
     return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
   const bound = findRiskRatioUpperBound(evidence);
   return bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
@@ -389,7 +390,7 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
  * True if the other version fails at least twice as often as the version under test, with enough failures to rule out
  * chance.
  */
-const isClearlyBetterThanReference = ({ subject, reference }: Evidence): boolean =>
+const isClearlyBetterThanOtherVersion = ({ subject, reference }: Evidence): boolean =>
   reference.failures >= 20 &&
   subject.requests > 0 &&
   (2 * subject.failures) / subject.requests <= reference.failures / reference.requests &&

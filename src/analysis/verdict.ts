@@ -4,7 +4,7 @@ import type { EvidenceStream, MetricVerdict } from '../model/rollout.ts';
 import { findObviousFailure } from './backstop.ts';
 import { findEvidenceWithoutBurstAllowance } from './dispersion-learning.ts';
 import {
-  computeCeilingScore,
+  computeEvidenceOfExceedingCeiling,
   computeEvidenceScore,
   type EvidenceSettings,
   findStepWithStrongestEvidence,
@@ -149,8 +149,9 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
       : streams.reduce((sum, stream, index) => sum + (weights[index] ?? 0) * getScore(stream), 0);
   const strongestStream = streams.toSorted((a, b) => computeStreamScore(b) - computeStreamScore(a))[0] ?? EMPTY_STREAM;
   const mostInformativeStream =
-    streams.toSorted((a, b) => scoreAmountOfFailureData(b, input.spec) - scoreAmountOfFailureData(a, input.spec))[0] ??
-    EMPTY_STREAM;
+    streams.toSorted(
+      (a, b) => rankLatencyBoundBySlowRequests(b, input.spec) - rankLatencyBoundBySlowRequests(a, input.spec),
+    )[0] ?? EMPTY_STREAM;
   const slowdown = classifyMetricSlowdown(input, context);
   // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
   const capHoldScore = (odds: number): number => (slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
@@ -198,7 +199,8 @@ const areBothVersionsAboveCeiling = (
 ): boolean => {
   const { ceiling } = settings;
   const { judgement, steps, isHeldLongEnough } = context;
-  if (ceiling === null || computeCeilingScore(evidence, 'subject', steps) < judgement.rollbackOdds) return false;
+  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', steps) < judgement.rollbackOdds)
+    return false;
   const start = findStepWithStrongestEvidence(evidence, steps, 'ceiling');
   if (start === null || start.reference.requests === 0) return false;
   if (start.reference.failures > ceiling * start.reference.requests) return true;
@@ -251,5 +253,5 @@ const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =
  * Ranks a latency bound by how many requests of both versions exceeded it, because rare events reveal little. The
  * user's `bound` always ranks first.
  */
-const scoreAmountOfFailureData = ({ bound, evidence }: EvidenceStream, spec: EvidenceSpec): number =>
+const rankLatencyBoundBySlowRequests = ({ bound, evidence }: EvidenceStream, spec: EvidenceSpec): number =>
   isUserLatencyBound(bound, spec) ? Number.POSITIVE_INFINITY : evidence.subject.failures + evidence.reference.failures;

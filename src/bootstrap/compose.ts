@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import type { Adapters } from '../commands/dispatch.ts';
 import { parseWorkflowFile } from '../config/release/workflow-file.ts';
 import { EXTERNAL_CONTROLLERS } from '../controllers/adapters/index.ts';
-import { toPlanRun } from '../github/context.ts';
+import { toSavedWorkflowRunInfo } from '../github/context.ts';
 import { createWorkflowsClient, readDispatchableRef } from '../github/workflows.ts';
 import { type ConnectedCluster, createClusterClient } from '../kube/client/cluster.ts';
 import { withGuardedDeletes } from '../kube/client/deletes.ts';
@@ -18,7 +18,7 @@ import { createMetricsProvider } from '../providers/index.ts';
 import { createLoadSender } from '../providers/load/sender.ts';
 import { PRESETS } from '../providers/presets/index.ts';
 import { withDirectScrape } from '../providers/scrape/direct/index.ts';
-import { withEndpointMetrics } from '../providers/web/index.ts';
+import { withWebAndExternalMetrics } from '../providers/web/index.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { listOpenRollouts } from '../rollout/state/open-rollouts.ts';
 import { createStateStore } from '../rollout/state/state-store.ts';
@@ -34,10 +34,10 @@ import { ok, problem } from '../util/units.ts';
 import { type Application, createApplication } from '../whole-release/application.ts';
 import { withMaskedPodLogs } from '../whole-release/secrets.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
-import { getParsedSpec, loadConfigurationForMode } from './configure.ts';
+import { getParsedSpec, loadConfigurationForControllerMode } from './configure.ts';
 import { readCredentialFile } from './files/job-file.ts';
 import type { Invocation } from './invocation.ts';
-import { createInputRedactor, type ReportingContext, reportOtherRollout } from './reporting.ts';
+import { createInputRedactor, type ReportingContext, reportOtherJobsRolloutToGitHub } from './reporting.ts';
 
 /** The spec fields that releases and control commands, such as `abort`, have in common. */
 type CommonSpec = Pick<Spec | ControlSpec, 'application' | 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
@@ -97,17 +97,17 @@ export const createCommandHost = (
     },
     cancelled: run.cancelled,
     files: {
-      readForController: () => getParsedSpec(loadConfigurationForMode(run, 'followed')),
+      readForController: () => getParsedSpec(loadConfigurationForControllerMode(run, 'followed')),
       saveRun: (savedRun) => run.post?.saveRun(savedRun),
     },
     identity: {
-      run: { ...toPlanRun(run.context), ...reporting.fleet.savedSettings },
+      run: { ...toSavedWorkflowRunInfo(run.context), ...reporting.fleet.savedSettings },
       holder: { id: ids.holder, runUrl: run.context.runUrl },
       rolloutId: ids.rolloutId,
     },
     reporters: {
       progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
-      reportOther: (rollout) => reportOtherRollout(run, reporting.settings, spec, cluster, rollout),
+      reportOther: (rollout) => reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
       notifier: reporting.notifier,
       ...(run.watch && { watch: run.watch }),
     },
@@ -120,7 +120,7 @@ export const createCommandAdapters = (
   spec: CommonSpec,
   cluster: ConnectedCluster,
 ): Adapters => {
-  const files = openApplicationRelease(run, spec, cluster);
+  const files = createHelmOrApplyAdapter(run, spec, cluster);
   return {
     cluster: withMaskedPodLogs(cluster, files.secrets),
     routers,
@@ -145,7 +145,7 @@ export const createCommandAdapters = (
   };
 };
 
-const openApplicationRelease = (
+const createHelmOrApplyAdapter = (
   { context, environment, namedPaths = [], log }: Invocation,
   spec: CommonSpec,
   cluster: ConnectedCluster,
@@ -195,7 +195,7 @@ const createMetricsSource = (
   const source = createMetricsProvider(sources, { ...authenticators, cluster, clock: systemClock });
   const scrapingSource = source && withDirectScrape(source, sources, { cluster, clock: systemClock });
   return {
-    ...withEndpointMetrics(scrapingSource, { ...authenticators, web: sources.web, cluster, clock: systemClock }),
+    ...withWebAndExternalMetrics(scrapingSource, { ...authenticators, web: sources.web, cluster, clock: systemClock }),
     credentialEnds,
   };
 };

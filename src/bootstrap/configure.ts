@@ -5,7 +5,7 @@ import type { AdapterCatalog } from '../config/release/routes.ts';
 import { findCredentialsInText } from '../config/text/credentials.ts';
 import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../config/text/path.ts';
 import { stripSurroundingQuotes } from '../config/text/quotes.ts';
-import { type ConfigFinding, createConfigFinding, getInputPosition } from '../findings/position.ts';
+import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../findings/position.ts';
 import { getApiGroup } from '../kube/objects/objects.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
 import { PRESET_NAMES } from '../providers/presets/index.ts';
@@ -41,7 +41,7 @@ const loadConfigFile = ({
 
   const reject = (message: string) => ({
     file: null,
-    issue: createConfigFinding('invalid-config-file', getInputPosition('config'), message),
+    issue: createConfigFinding('invalid-config-file', buildWholeInputPosition('config'), message),
   });
   const isUserNamedPath = namedPaths.includes(path);
   const pathError = isUserNamedPath ? null : findWorkspacePathProblem(path);
@@ -75,12 +75,12 @@ export const ADAPTER_CATALOG: AdapterCatalog = {
  * rules for Flagger and Argo Rollouts. Only the cluster shows whether one of those controllers runs the release.
  */
 export const loadConfiguration = (run: Invocation): ConfigResult => {
-  const nativeResult = loadConfigurationForMode(run, 'own');
+  const nativeResult = loadConfigurationForControllerMode(run, 'own');
   if (nativeResult.kind !== 'invalid') return nativeResult;
-  return deferControllerDependentErrors(nativeResult, loadConfigurationForMode(run, 'followed'));
+  return deferControllerDependentErrors(nativeResult, loadConfigurationForControllerMode(run, 'followed'));
 };
 
-export const loadConfigurationForMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult => {
+export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult => {
   const { issue, ...files } = loadConfigFile(run);
   // Credentials do not belong in the config file, and any that are committed there have already leaked. They are still
   // masked in the log.

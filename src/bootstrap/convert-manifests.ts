@@ -4,7 +4,7 @@
 import type { ConfigResult } from '../config/read.ts';
 import type { Conversions } from '../kube/manifests/read.ts';
 import { createLocalTools } from '../system/tools.ts';
-import { convertRejectedDocuments } from '../whole-release/objects/convert.ts';
+import { convertUnparsedYamlWithKubectlOrHelm } from '../whole-release/objects/convert.ts';
 import { loadConfiguration } from './configure.ts';
 import type { Invocation } from './invocation.ts';
 
@@ -24,7 +24,7 @@ export const loadConfigurationWithConversions = async (
   const workspace = context.workspace ?? process.cwd();
   const tools = createLocalTools({ workspace, temporary: context.temporary, environment, exportKubeconfig: () => '' });
   const conversions = new Map<string, Conversions>();
-  for (const text of unparsedManifests) conversions.set(text, await convertRejectedDocuments(tools, text));
+  for (const text of unparsedManifests) conversions.set(text, await convertUnparsedYamlWithKubectlOrHelm(tools, text));
   const runWithConversions: Invocation = { ...run, findConversions: (text) => conversions.get(text) };
   return { run: runWithConversions, config: loadConfiguration(runWithConversions) };
 };

@@ -3,12 +3,12 @@
 import { runControlCommand, runReleaseCommand } from '../commands/dispatch.ts';
 import { authorizeCommandActor, findReleaseDenialReason } from '../github/actor.ts';
 import { findCommentRolloutMismatch } from '../github/chatops.ts';
-import { type CommandThread, openCommandThread } from '../github/command-reply.ts';
-import { withPullRequest } from '../github/comment.ts';
+import { type CommandThread, createCommentCommandResponder } from '../github/command-reply.ts';
+import { withPullRequestOfCommit } from '../github/comment.ts';
 import { resolvePullRequestHead } from '../github/context.ts';
 import { withRateLimitRetry } from '../github/retrying-client.ts';
 import type { RunOutcome } from '../model/outcome.ts';
-import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection } from '../model/rejection.ts';
+import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejectedRunOutcome } from '../model/rejection.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
 import { listMetricsProviderNotices, listMetricsProviderPermissions } from '../providers/index.ts';
 import { listEndpointMetricPermissions } from '../providers/web/index.ts';
@@ -36,7 +36,7 @@ export interface ExecutionResult {
 }
 
 /** Runs any command except `migrate`. */
-export const executeInvocation = async (
+export const executeActionOrCliCommand = async (
   invocation: Invocation,
   ids: RunIds = generateRunIds(),
 ): Promise<ExecutionResult> => {
@@ -70,14 +70,19 @@ const authoriseAndRunRelease = async (
   if (spec.command === 'rollback') {
     const actor = await authorizeCommandActor(run.context, github, spec.command);
     if (!actor.ok)
-      return replyWithRejection(run, reporting, spec.command, buildRejection(actor.problem.code, actor.problem.text));
+      return replyWithRejection(
+        run,
+        reporting,
+        spec.command,
+        buildRejectedRunOutcome(actor.problem.code, actor.problem.text),
+      );
   }
   const context = await timeouts.withShortTimeouts(async () =>
-    withPullRequest(github, await resolvePullRequestHead(github, run.context)),
+    withPullRequestOfCommit(github, await resolvePullRequestHead(github, run.context)),
   );
   if (spec.command === 'run') {
     const denial = await findReleaseDenialReason(context, github);
-    if (denial !== null) return toJobResult(buildRejection(denial.code, denial.text));
+    if (denial !== null) return toJobResult(buildRejectedRunOutcome(denial.code, denial.text));
   }
 
   const cluster = connectToCluster(run, reporting, ids.holder);
@@ -101,9 +106,9 @@ const authoriseAndRunRelease = async (
   });
 };
 
-const openReplyThread = (run: Invocation, reporting: ReportingContext, commandName: string): CommandThread => {
+const openCommandReplyThread = (run: Invocation, reporting: ReportingContext, commandName: string): CommandThread => {
   const warn = (text: string): void => run.log.warning(text);
-  return openCommandThread({
+  return createCommentCommandResponder({
     ...reporting.clusterLabel,
     client: reporting.outbox.replyClient,
     context: run.context,
@@ -124,7 +129,9 @@ const replyWithRejection = async (
   outcome: RunOutcome,
 ): Promise<JobResult> => {
   if (commandName !== 'run' && commandName !== 'plan')
-    await reporting.timeouts.withShortTimeouts(() => openReplyThread(run, reporting, commandName).conclude(outcome));
+    await reporting.timeouts.withShortTimeouts(() =>
+      openCommandReplyThread(run, reporting, commandName).conclude(outcome),
+    );
   return toJobResult(outcome);
 };
 
@@ -138,7 +145,7 @@ const runControlCommandAndReply = async (
   spec: ControlSpec,
   ids: RunIds,
 ): Promise<JobResult> => {
-  const thread = openReplyThread(run, reporting, spec.command);
+  const thread = openCommandReplyThread(run, reporting, spec.command);
   const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.acknowledge());
   await reporting.timeouts.withShortTimeouts(() => thread.conclude(result.outcome));
   return { ...result, outcome: await reporting.fleet.writeStatusPage(spec, result.outcome) };
@@ -153,7 +160,7 @@ const authoriseAndRunControlCommand = async (
 ): Promise<JobResult> => {
   const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelled, run.log.headline);
   const actor = await authorizeCommandActor(run.context, github, spec.command);
-  if (!actor.ok) return toJobResult(buildRejection(actor.problem.code, actor.problem.text));
+  if (!actor.ok) return toJobResult(buildRejectedRunOutcome(actor.problem.code, actor.problem.text));
   onAuthorised();
   const cluster = connectToCluster(run, reporting, ids.holder);
   if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));

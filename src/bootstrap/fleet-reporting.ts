@@ -1,6 +1,6 @@
 import type { Settings } from '../config/settings.ts';
 import { type GitHubClient, isGitHubEnterpriseServer } from '../github/client.ts';
-import { type RunContext, toPlanRun } from '../github/context.ts';
+import { type RunContext, toSavedWorkflowRunInfo } from '../github/context.ts';
 import type { RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
@@ -51,7 +51,7 @@ const pickSavedRunSettings = ({
   ...(isRecorded === undefined ? {} : { isRecorded }),
 });
 
-export const createFleetReporting = ({
+export const createMultiClusterReporting = ({
   context,
   log,
   client,
@@ -61,7 +61,7 @@ export const createFleetReporting = ({
 }: FleetReportingOptions): FleetReporting => {
   const savedSettings = pickSavedRunSettings(settings);
   const logging = { info: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
-  const deploymentSite = { ...savedSettings, repository: toPlanRun(context).repository };
+  const deploymentSite = { ...savedSettings, repository: toSavedWorkflowRunInfo(context).repository };
   const isKnative = workload === knativeWorkload.name;
   const isEnterprise = isGitHubEnterpriseServer(context.apiUrl);
   let cluster: Cluster | null = null;

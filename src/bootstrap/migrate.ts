@@ -5,17 +5,17 @@ import { findWorkspacePathProblem } from '../config/text/path.ts';
 import { createInputTree, splitOnCommasAndLines } from '../config/text/tree.ts';
 import { quoteUserValue } from '../config/text/words.ts';
 import {
+  buildWholeInputPosition,
   type ConfigFinding,
   createConfigFinding,
   formatFindingWithPosition,
-  getInputPosition,
 } from '../findings/position.ts';
 import { formatMigrationHeadline } from '../migrate/print/report.ts';
 import { readMigrationSourcesFromCluster } from '../migrate/read/cluster.ts';
 import { mergeSourceReadResults, readSourcesFromFile, type SourceReadResult } from '../migrate/read/sources.ts';
 import { convertAllReleases, type MigrationResult, type MigrationSources } from '../migrate/translate.ts';
 import type { RunOutcome } from '../model/outcome.ts';
-import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection } from '../model/rejection.ts';
+import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejectedRunOutcome } from '../model/rejection.ts';
 import { routeKinds } from '../routers/index.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { connectToCluster, generateRandomToken } from './compose.ts';
@@ -30,7 +30,7 @@ const CLUSTER_SOURCE = 'cluster';
 const MAX_SOURCE_FILE_KIB = 16_384;
 
 const buildSourceNotFoundFinding = (message: string): ConfigFinding =>
-  createConfigFinding('migrate-source-not-found', getInputPosition('from'), message);
+  createConfigFinding('migrate-source-not-found', buildWholeInputPosition('from'), message);
 
 const resolveMigrationFiles = (workspace: string, inputPath: string): Result<readonly string[], string> => {
   const relativePath = inputPath === workspace ? '.' : toWorkspaceRelativePath(inputPath, workspace) || '.';
@@ -89,9 +89,9 @@ const connectAndReadMigrationSources = async (
     run.cancelled,
   );
   if (sources.kind === 'ok') return ok(sources.value);
-  if (sources.kind !== 'forbidden') return problem(buildRejection('cluster-unreachable', sources.message));
+  if (sources.kind !== 'forbidden') return problem(buildRejectedRunOutcome('cluster-unreachable', sources.message));
   const text = `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`;
-  return problem(buildRejection('forbidden', text));
+  return problem(buildRejectedRunOutcome('forbidden', text));
 };
 
 /**

@@ -5,11 +5,11 @@ import { createCredentialRedactor } from '../config/secrets/without-credentials.
 import type { Settings } from '../config/settings.ts';
 import { isDnsSubdomain } from '../config/text/names.ts';
 import { createGitHubClient, type GitHubClient } from '../github/client.ts';
-import { toPlanRun } from '../github/context.ts';
-import { createGitHubOutbox, type GitHubOutbox } from '../github/outbox.ts';
+import { toSavedWorkflowRunInfo } from '../github/context.ts';
+import { createUnsentReportTracker, type GitHubOutbox } from '../github/outbox.ts';
 import { buildGitHubReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
 import { createGitHubTimeouts, type GitHubTimeouts } from '../github/time-budget.ts';
-import { createJournal, type Journal } from '../model/journal.ts';
+import { createBoundedRolloutLog, type Journal } from '../model/journal.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
 import { createNotificationReporter } from '../notifiers/notify.ts';
@@ -20,7 +20,7 @@ import { createReporterGroup, type ReporterGroup } from '../rollout/reconciler/r
 import { systemClock } from '../system/clock.ts';
 import { createHttpClient } from '../system/http/http.ts';
 import { createEarlyWarningLog, type EarlyWarningLog } from './early-warnings.ts';
-import { createFleetReporting, type FleetReporting } from './fleet-reporting.ts';
+import { createMultiClusterReporting, type FleetReporting } from './fleet-reporting.ts';
 import type { Invocation } from './invocation.ts';
 
 interface ClusterLabel {
@@ -98,7 +98,7 @@ export const createReportingContext = (
   const clusterId = createClusterIdLookup();
   const clusterLabel: ClusterLabel = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
   const reportSettings = buildReportSettings(run, settings, spec, clusterLabel);
-  const outbox = createGitHubOutbox({
+  const outbox = createUnsentReportTracker({
     client: github,
     settings: reportSettings,
     clusterMark: clusterId.getId,
@@ -113,7 +113,7 @@ export const createReportingContext = (
     warn,
     clusterMark: outbox.clusterMark,
   });
-  const fleet = createFleetReporting({
+  const fleet = createMultiClusterReporting({
     ...run,
     client: github,
     settings,
@@ -130,7 +130,7 @@ export const createReportingContext = (
   };
   return {
     earlyWarnings: createEarlyWarningLog(run, allow),
-    journal: createJournal(),
+    journal: createBoundedRolloutLog(),
     reporters,
     reports,
     outbox,
@@ -153,7 +153,7 @@ const createRunNotifier = (
     ...(receivers ?? { values: {}, headers: {} }),
     environment,
     cancelled,
-    run: { ...toPlanRun(context), ...clusterLabel },
+    run: { ...toSavedWorkflowRunInfo(context), ...clusterLabel },
     http: createHttpClient({ environment }),
     clock: systemClock,
     warn: (text) => log.warning(text),
@@ -163,7 +163,7 @@ const createRunNotifier = (
  * Reports to GitHub on a rollout that this job does not run. Returns true if that succeeded without warnings. The job's
  * own reporters cannot be used, because they are not awaited and could drop this report in favour of a newer one.
  */
-export const reportOtherRollout = async (
+export const reportOtherJobsRolloutToGitHub = async (
   run: Invocation,
   settings: Settings,
   spec: Spec | ControlSpec,

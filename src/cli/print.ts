@@ -22,7 +22,7 @@ export const buildResultJson = ({ outcome }: JobResult, reporting?: ReportingCon
   buildResultOutput(outcome, reporting?.clusterLabel.cluster, reporting?.earlyWarnings.logged);
 
 /** In the CLI, an error in an input is attributed to the input's flag, such as `--weights`. */
-const withFlagLocations = (outcome: RunOutcome): RunOutcome => {
+const withCliFlagNamesInFindings = (outcome: RunOutcome): RunOutcome => {
   if (outcome.kind !== 'rejected') return outcome;
   const withFlagLocation = (finding: Finding): Finding =>
     finding.at !== undefined && findInputDefinition(finding.at.file) !== null
@@ -31,7 +31,7 @@ const withFlagLocations = (outcome: RunOutcome): RunOutcome => {
   return { ...outcome, findings: outcome.findings.map(withFlagLocation) };
 };
 
-const buildReportExtras = ({ pods }: JobResult, reporting?: ReportingContext): ReportOptions => ({
+const buildCliReportOptions = ({ pods }: JobResult, reporting?: ReportingContext): ReportOptions => ({
   ...reporting?.clusterLabel,
   now: systemClock.now(),
   journal: [],
@@ -45,7 +45,10 @@ export const formatTerminalReport = (
   runResult: JobResult,
   reporting?: ReportingContext,
 ): string => {
-  const report = buildReportDocument(withFlagLocations(runResult.outcome), buildReportExtras(runResult, reporting));
+  const report = buildReportDocument(
+    withCliFlagNamesInFindings(runResult.outcome),
+    buildCliReportOptions(runResult, reporting),
+  );
   const sections = report.sections.filter(({ title }) => title === null || options['verbose'] === true);
   const text = markdownToPlainText(
     rewordMessageForCli(renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT), name),
@@ -72,7 +75,7 @@ export const saveFullReport = async (
   const file = createJobSummaryWriter({ context: { ...context, summaryPath: null }, warn: log.warning });
   await file.write(
     renderJobSummary(runResult.outcome, {
-      ...buildReportExtras(runResult, reporting),
+      ...buildCliReportOptions(runResult, reporting),
       journal: reporting.journal.entries(),
     }),
   );

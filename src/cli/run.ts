@@ -1,7 +1,7 @@
 // Runs the CLI subcommands that can change a rollout.
 import { confirm } from '@clack/prompts';
 import type { RunIds } from '../bootstrap/compose.ts';
-import { executeInvocation, generateRunIds } from '../bootstrap/execute.ts';
+import { executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../report/result.ts';
 import { EXIT_CODES, getCliExitCode } from './exit-codes.ts';
 import { withInputValues } from './invocation.ts';
@@ -11,7 +11,7 @@ import type { CliContext } from './subcommand.ts';
 
 export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = generateRunIds()): Promise<number> => {
   const { watch, stop } = createLiveView(cli);
-  const { reporting, result, spec } = await executeInvocation({ ...cli.run, watch }, ids).finally(stop);
+  const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, watch }, ids).finally(stop);
   const hasRun = reporting.journal.entries().length > 0;
   if (hasRun) cli.terminal.err('');
   printOutcome(cli, result, reporting);
@@ -31,7 +31,7 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
     return EXIT_CODES.rejected;
   }
   const ids = generateRunIds();
-  const { result, reporting } = await executeInvocation(withInputValues(run, { command: 'plan' }), ids);
+  const { result, reporting } = await executeActionOrCliCommand(withInputValues(run, { command: 'plan' }), ids);
   // `plan` is rejected if another rollout is open, but `run` can still proceed. It waits for that rollout, resumes it
   // or rolls it back.
   if (getOutcomeStatus(result.outcome) !== 'planned' && getOutcomeReason(result.outcome).code !== 'lock-held') {

@@ -1,6 +1,6 @@
 // The `status` subcommand shows the open rollouts, either once or continuously with `--watch`.
 
-import { type ExecutionResult, executeInvocation, generateRunIds } from '../bootstrap/execute.ts';
+import { type ExecutionResult, executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
 import type { RolloutEntry } from '../model/outcome.ts';
 import { formatClockTime } from '../report/numbers.ts';
 import { getOutcomeReason } from '../report/result.ts';
@@ -106,10 +106,10 @@ const watchRollouts = async (
 
 export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   const ids = generateRunIds();
-  const firstResult = await executeInvocation(cli.run, ids);
+  const firstResult = await executeActionOrCliCommand(cli.run, ids);
   const entries = getListedRollouts(firstResult);
   if (entries !== null && cli.options['watch'] === true)
-    return watchRollouts(cli, firstResult, () => executeInvocation(cli.run, ids));
+    return watchRollouts(cli, firstResult, () => executeActionOrCliCommand(cli.run, ids));
   const [firstEntry, ...others] = entries ?? [];
   // Several rollouts are printed as the report's table, in which they are easier to compare.
   if (firstEntry === undefined || others.length > 0 || isJsonOutput(cli))

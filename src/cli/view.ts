@@ -9,7 +9,7 @@ import { formatDurationProgress, formatMetricValue } from '../report/numbers.ts'
 import { buildControlCommandHeadline, isRolloutOrphaned } from '../report/overview.ts';
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { formatLatencyQuantile } from '../report/responses.ts';
-import { renderRolloutSubjectLine } from '../report/sections.ts';
+import { renderRolloutNameAndVersionsLine } from '../report/sections.ts';
 import { formatCohortOrMirrorSuffix, getLatestStepRecord, getNewVersionTrafficShare } from '../report/subject.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
@@ -150,7 +150,7 @@ const formatComparisonTable = (title: string, rows: readonly TableRow[], paint: 
 };
 
 const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): readonly string[] => [
-  paint('dim', markdownToPlainText(renderRolloutSubjectLine(rollout, now))),
+  paint('dim', markdownToPlainText(renderRolloutNameAndVersionsLine(rollout, now))),
   '',
   formatTrafficBar(rollout, paint),
   formatStepsLine(rollout, paint),

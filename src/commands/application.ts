@@ -29,8 +29,12 @@ import type { Application } from '../whole-release/application.ts';
 import { applyWithoutCanary } from '../whole-release/direct.ts';
 import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
 import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
-import { addApplicationToPreflight, buildCanarySpec, overlayPlannedObjects } from '../whole-release/plan/canary.ts';
-import { type ApplicationPlan, planApplication, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
+import {
+  addReleasePlanToPreflightResult,
+  buildRolloutSpecFromReleasePlan,
+  wrapClusterClientWithPlannedObjects,
+} from '../whole-release/plan/canary.ts';
+import { type ApplicationPlan, planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
 import type { PlanningContext } from '../whole-release/plan/planning.ts';
 import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
 import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
@@ -54,7 +58,10 @@ const createApplicationLogger =
  * Loads the Helm chart or the manifests, and adds their digest to the spec. Comparing digests shows whether an open
  * rollout is releasing the same version.
  */
-export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Result<Spec, JobResult>> => {
+export const loadHelmChartOrManifests = async (
+  input: ApplicationInput,
+  namespace: string,
+): Promise<Result<Spec, JobResult>> => {
   const { spec, files } = input;
   if (spec.application === undefined) return ok(spec);
   const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
@@ -136,7 +143,7 @@ const checkMovingTags = (deployment: KubeObject | null): readonly Finding[] =>
  * Plans the changes of the Helm chart or the manifests. Runs the pre-flight checks on the Deployment if there is
  * anything for a canary to test.
  */
-export const runApplicationPreflight = async <Input extends ApplicationInput>(
+export const runPreflightForChartOrManifests = async <Input extends ApplicationInput>(
   input: Input,
   namespace: string,
   runPreflight: (input: Input) => Promise<PreflightResult>,
@@ -153,7 +160,7 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
 
   const stable = stableResult.kind === 'ok' ? stableResult.value : null;
   const planning: PlanningContext = { application: input.files, spec, namespace, rolloutId, stable, signal };
-  const planResult = await planApplication(
+  const planResult = await planMultiObjectRelease(
     planning,
     input.routers.flatMap(({ kinds }) => kinds),
   );
@@ -165,9 +172,9 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
   };
 
   let preflightResult: PreflightResult = { kind: 'unchanged', left: applicationPlan.warnings };
-  const specForCanary = buildCanarySpec(planning, applicationPlan);
+  const specForCanary = buildRolloutSpecFromReleasePlan(planning, applicationPlan);
   if (specForCanary !== null) {
-    const plannedCluster = overlayPlannedObjects(cluster, applicationPlan);
+    const plannedCluster = wrapClusterClientWithPlannedObjects(cluster, applicationPlan);
     preflightResult = await runPreflight({ ...input, spec: specForCanary, cluster: plannedCluster });
   }
   if (spec.command !== 'plan' && preflightResult.kind !== 'rejected') {
@@ -177,7 +184,7 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
       for (const line of describeApplicationChanges(applicationPlan.plan)) log(line);
   }
   if (preflightResult.kind !== 'unchanged')
-    return addApplicationToPreflight(preflightResult, planning, applicationPlan);
+    return addReleasePlanToPreflightResult(preflightResult, planning, applicationPlan);
 
   const movingTagWarnings = withoutAllowedWarnings(
     applicationPlan.plan.isFirst ? [] : checkMovingTags(applicationPlan.main),
@@ -191,7 +198,7 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
   };
 };
 
-const buildDirectTaskContext = (
+const buildTaskContextWithoutCanary = (
   input: ApplicationInput,
   { planned }: DirectReleasePlan,
   namespace: string,
@@ -221,7 +228,7 @@ export const createNamespaceIfRequested = async (
     (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
   );
   if (namespaceChange !== undefined) {
-    await buildCreateBeforeCanaryTask(buildDirectTaskContext(input, release, namespace), namespaceChange).run(0);
+    await buildCreateBeforeCanaryTask(buildTaskContextWithoutCanary(input, release, namespace), namespaceChange).run(0);
     return;
   }
   if (!helm?.ok || !helm.value.command.has('--create-namespace')) return;
@@ -236,7 +243,7 @@ const explainWhyNoCanary = ({ plan }: ApplicationPlan): string =>
     ? 'This is the first release, so there is no stable to compare a canary with'
     : "Stable's pods do not change, so there is nothing for a canary to test";
 
-const buildDirectReleaseOutcome = (
+const buildOutcomeOfReleaseWithoutCanary = (
   { spec, rolloutId }: ApplicationInput,
   { plan, main }: ApplicationPlan,
   namespace: string,
@@ -248,12 +255,12 @@ const buildDirectReleaseOutcome = (
 };
 
 /** Builds the outcome of `command: plan` for a release that needs no canary. */
-export const buildDirectPlanOutcome = (
+export const buildPlanOutcomeWithoutCanary = (
   input: ApplicationInput,
   { planned }: DirectReleasePlan,
   namespace: string,
 ): RunOutcome =>
-  buildDirectReleaseOutcome(input, planned, namespace, {
+  buildOutcomeOfReleaseWithoutCanary(input, planned, namespace, {
     status: 'planned',
     reason: { code: 'planned', text: explainWhyNoCanary(planned), metric: null },
     times: null,
@@ -273,7 +280,7 @@ export const runReleaseWithoutCanary = async (
 ): Promise<JobResult> => {
   const { spec, clock, cancelled } = input;
   const { planned } = release;
-  const context = buildDirectTaskContext(input, release, namespace);
+  const context = buildTaskContextWithoutCanary(input, release, namespace);
   const logWarning = createApplicationLogger(input, 'warning');
   const explanation = explainWhyNoCanary(planned);
   for (const line of [explanation, ...describeApplicationChanges(planned.plan)]) context.log(line);
@@ -292,7 +299,7 @@ export const runReleaseWithoutCanary = async (
   const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {
     const times = { startedAt, finishedAt: clock.now() };
     return toJobResult(
-      buildDirectReleaseOutcome(input, planned, namespace, { status, reason, times, findings, role: null }),
+      buildOutcomeOfReleaseWithoutCanary(input, planned, namespace, { status, reason, times, findings, role: null }),
     );
   };
   if (failure === null) return finish('promoted', { code: 'completed', text: explanation, metric: null });

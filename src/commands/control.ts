@@ -2,16 +2,16 @@
 
 import { describeMissingProviderInputs } from '../analysis/providers/planned-buckets.ts';
 import {
-  buildStepCommandId,
+  appendWorkflowStepToCommandId,
   type CommandName,
   type RolloutCommand,
   wasCommandSentByEarlierAttempt,
 } from '../model/command.ts';
 import type { ReleaseSubject } from '../model/outcome.ts';
-import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Rollout } from '../model/rollout.ts';
 import {
-  classifyRunOrder,
+  classifyWorkflowRunOrder,
   describeWorkflowRun,
   isCommandForAnotherRollout,
   isSameWorkflowRun,
@@ -49,7 +49,7 @@ export interface ControlInput extends JobDependencies, CommandSender {
 
 const STATE_LOAD_TIMEOUT_MS = 30_000;
 
-const buildControlSubject = ({ spec, cluster }: ControlInput): ReleaseSubject => ({
+const buildCommandTargetForReport = ({ spec, cluster }: ControlInput): ReleaseSubject => ({
   namespace: spec.namespace ?? cluster.defaultNamespace,
   deployment: spec.deployment ?? '',
   images: [],
@@ -58,7 +58,7 @@ const buildControlSubject = ({ spec, cluster }: ControlInput): ReleaseSubject =>
 /** Rejects a command because the API request for `where` failed. */
 export const rejectCommandForApiError = (input: ControlInput, error: CallProblem, where: string): JobResult => {
   const finding = toApiErrorFinding(error, where, input.cluster.server);
-  return toJobResult(buildRejectionFromFindings([finding], buildControlSubject(input)));
+  return toJobResult(buildRejectionFromFindings([finding], buildCommandTargetForReport(input)));
 };
 
 interface CommandContext {
@@ -82,7 +82,7 @@ export const sendRolloutCommand = async (
   run: RunAttempt,
   sendToExternalController: () => Promise<JobResult | null>,
 ): Promise<JobResult> => {
-  const input = { ...controlInput, commandId: buildStepCommandId(controlInput.commandId, run) };
+  const input = { ...controlInput, commandId: appendWorkflowStepToCommandId(controlInput.commandId, run) };
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const target = { namespace, deployment: input.spec.deployment ?? '' };
   const commandContext: CommandContext = { input, name, run, target, store: input.openStateStore(target) };
@@ -110,7 +110,7 @@ export const sendRolloutCommand = async (
 
   if (state.lock !== null) {
     if (wasCommandSentByEarlierAttempt(rollout, name, run)) return takeOverAndApplyCommand(commandContext);
-    const rejectionReason = findHandOverRejectionReason(commandContext, rollout);
+    const rejectionReason = findReasonCommandCannotBeForwarded(commandContext, rollout);
     if (rejectionReason !== null) return refuse(rejectionReason);
     return passCommandToLockHolder(commandContext);
   }
@@ -141,7 +141,7 @@ const buildAlreadyPromotedResult = ({ input }: CommandContext): JobResult => {
     text: "This run's release is already promoted",
     metric: null,
   } as const;
-  return toJobResult({ kind: 'unchanged', reason, subject: buildControlSubject(input), findings: [] });
+  return toJobResult({ kind: 'unchanged', reason, subject: buildCommandTargetForReport(input), findings: [] });
 };
 
 /**
@@ -150,7 +150,7 @@ const buildAlreadyPromotedResult = ({ input }: CommandContext): JobResult => {
  */
 const isRolloutOfAnotherRun = ({ run, name }: CommandContext, { plan, phase }: Rollout): boolean =>
   isCommandForAnotherRollout(run, plan.run) &&
-  !(name === 'abort' && phase === 'halted' && classifyRunOrder(run, plan.run) === 'in-order');
+  !(name === 'abort' && phase === 'halted' && classifyWorkflowRunOrder(run, plan.run) === 'in-order');
 
 const explainRolloutOfAnotherRun = (commandContext: CommandContext, rollout: Rollout): string | null =>
   isRolloutOfAnotherRun(commandContext, rollout)
@@ -161,7 +161,7 @@ const rejectCommand = (
   input: ControlInput,
   code: 'no-rollout' | 'command-refused' | 'lock-held',
   text: string,
-): JobResult => toJobResult(buildRejection(code, text, buildControlSubject(input)));
+): JobResult => toJobResult(buildRejectedRunOutcome(code, text, buildCommandTargetForReport(input)));
 
 const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string =>
   `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
@@ -170,7 +170,7 @@ const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string 
  * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. That run
  * checks the rollout's phase itself, because its state is newer than the saved one.
  */
-const findHandOverRejectionReason = (commandContext: CommandContext, rollout: Rollout): string | null => {
+const findReasonCommandCannotBeForwarded = (commandContext: CommandContext, rollout: Rollout): string | null => {
   const { mayNotSteer, spec } = commandContext.input;
   const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? mayNotSteer(rollout);
   if (rejectionReason !== null) return rejectionReason;
@@ -254,7 +254,7 @@ const passCommandToLockHolder = async (commandContext: CommandContext): Promise<
   if (handOverResult.kind !== 'ok') return rejectCommandForApiError(input, handOverResult, 'the command');
   const giveUpAt = input.clock.now() + COMMAND_TIMEOUT_MS;
   while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
-    const response = await waitForHolderResponse(commandContext, input.clock.now() + HOLDER_RESPONSE_TIMEOUT_MS);
+    const response = await waitForLockHolderResponse(commandContext, input.clock.now() + HOLDER_RESPONSE_TIMEOUT_MS);
     if (response !== null) return response;
     const takeoverResult = await takeOverAndApplyCommand(commandContext, true);
     if (takeoverResult.outcome.kind !== 'rejected' || takeoverResult.outcome.reason.code !== 'lock-held')
@@ -271,7 +271,7 @@ const passCommandToLockHolder = async (commandContext: CommandContext): Promise<
  * Polls the saved state until it shows that the lock holder applied or rejected the command. Returns null if that has
  * not happened by `until`.
  */
-const waitForHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<JobResult | null> => {
+const waitForLockHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<JobResult | null> => {
   const { input, store, target } = commandContext;
   while (input.clock.now() < until && !input.cancelled.aborted) {
     const state = await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));

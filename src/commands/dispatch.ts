@@ -19,12 +19,12 @@ import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import type { Ms } from '../util/units.ts';
 import { createApplicationDriver } from '../whole-release/driver.ts';
-import { loadApplication } from './application.ts';
+import { loadHelmChartOrManifests } from './application.ts';
 import { type ControlInput, sendRolloutCommand } from './control.ts';
 import { pinStableToRunningDigest, resolveMovingTags, withoutMovingTagWarning } from './moving-tag.ts';
-import { withApplicationRoleAdvice } from './permissions.ts';
+import { addRbacRoleToChartOrManifestRejection } from './permissions.ts';
 import { finishRolloutInPostStep } from './post-step.ts';
-import { type ReleaseInput, recoverEarlierRuns, runCanaryRelease } from './release.ts';
+import { type ReleaseInput, recoverRolloutsOfEarlierRuns, runCanaryRelease } from './release.ts';
 import { runStatusCommand } from './status.ts';
 import { runSweepCommand } from './sweep.ts';
 
@@ -93,7 +93,7 @@ export const runReleaseCommand = async (
     rolloutId: host.identity.rolloutId,
     store: adapters.openStateStore({ namespace, deployment }),
   };
-  if (followed !== undefined) return runControllerOnlyRelease(host, requested, namespace, followed.otherwise);
+  if (followed !== undefined) return runReleaseRequiringFlaggerOrArgo(host, requested, namespace, followed.otherwise);
 
   // Determine the exact version to release: the digests of moving tags, and the chart or manifests.
   const tags = await resolveMovingTags(requested);
@@ -101,12 +101,12 @@ export const runReleaseCommand = async (
     warnIfNoMetrics(host, requested.spec);
     return tags.problem;
   }
-  const loadedSpec = await loadApplication(tags.value.input, namespace);
-  if (!loadedSpec.ok) return withRoleAdvice(requested, namespace, loadedSpec.problem);
+  const loadedSpec = await loadHelmChartOrManifests(tags.value.input, namespace);
+  if (!loadedSpec.ok) return withChartOrManifestRbacAdvice(requested, namespace, loadedSpec.problem);
   const input = { ...requested, ...tags.value.input, spec: loadedSpec.value };
 
   // Resume or end any rollout that an earlier run left open.
-  const recovery = await recoverEarlierRuns(input);
+  const recovery = await recoverRolloutsOfEarlierRuns(input);
   if (recovery.kind === 'ended') {
     warnIfNoMetrics(host, requested.spec);
     return recovery.result;
@@ -130,14 +130,14 @@ export const runReleaseCommand = async (
  * Runs a release whose configuration is valid only under Flagger or Argo Rollouts. If neither manages the workload, the
  * release is rejected with `configErrors`.
  */
-const runControllerOnlyRelease = async (
+const runReleaseRequiringFlaggerOrArgo = async (
   host: Host,
   requested: ReleaseCommandInput,
   namespace: string,
   configErrors: readonly ConfigFinding[],
 ): Promise<JobResult> => {
-  const loadedSpec = await loadApplication(requested, namespace);
-  if (!loadedSpec.ok) return withRoleAdvice(requested, namespace, loadedSpec.problem);
+  const loadedSpec = await loadHelmChartOrManifests(requested, namespace);
+  if (!loadedSpec.ok) return withChartOrManifestRbacAdvice(requested, namespace, loadedSpec.problem);
   const input = { ...requested, spec: loadedSpec.value };
 
   const { owner, unread } = await findManagingController(input, namespace);
@@ -159,8 +159,15 @@ const warnIfNoMetrics = (host: Host, { metrics, load, surroundings }: Spec): voi
   host.log.warning(NO_METRICS_WARNING_TEXT);
 };
 
-const withRoleAdvice = (input: ReleaseCommandInput, namespace: string, result: JobResult): Promise<JobResult> =>
-  withApplicationRoleAdvice({ ...input, namespace, now: input.clock.now(), signal: input.cancelled }, result);
+const withChartOrManifestRbacAdvice = (
+  input: ReleaseCommandInput,
+  namespace: string,
+  result: JobResult,
+): Promise<JobResult> =>
+  addRbacRoleToChartOrManifestRejection(
+    { ...input, namespace, now: input.clock.now(), signal: input.cancelled },
+    result,
+  );
 
 /**
  * Adds advice on the missing RBAC permissions that may explain a rejected release. These are the permissions to detect
@@ -176,7 +183,7 @@ const withPermissionAdvice = async (
 ): Promise<JobResult> => {
   const resultWithHints = await withControllerPermissionHints(input, result, unreadControllers, namespace);
   if (resultWithHints !== null) return resultWithHints;
-  const resultWithRole = await withRoleAdvice(input, namespace, result);
+  const resultWithRole = await withChartOrManifestRbacAdvice(input, namespace, result);
   warnIfNoMetrics(host, input.spec);
   return resultWithRole;
 };

@@ -18,7 +18,7 @@ import {
 } from '../kube/objects/objects.ts';
 import { getPodSpec, listContainerStatuses } from '../kube/objects/pods.ts';
 import type { ReleaseSubject } from '../model/outcome.ts';
-import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import { runPreflight } from '../preflight/preflight.ts';
 import { type DigestPullContext, resolveDigestByPulling } from '../preflight/pull-digest.ts';
 import { releaseLock, runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
@@ -85,7 +85,7 @@ const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]):
   const subject = buildReleaseSubject(input);
   if (!input.cancelled.aborted) return toJobResult(buildRejectionFromFindings(findings, subject));
   const text = 'The workflow run was cancelled before the canary was created';
-  return toJobResult(buildRejection('cancelled', text, subject));
+  return toJobResult(buildRejectedRunOutcome('cancelled', text, subject));
 };
 
 /** Lists the image IDs that stable's ready pods run for this tag, oldest pod first. */
@@ -250,7 +250,7 @@ export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result
  * Pins stable's images to the digests that they run, and waits for the rolling update. A single patch is used, and it
  * does not change the build, so a run that is killed afterwards does no harm.
  */
-const applyStablePinsAndWait = async (
+const pinStableImagesAndWaitForUpdate = async (
   input: ReleaseInput,
   pins: readonly StablePin[],
   stable: KubeObject,
@@ -314,13 +314,13 @@ export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): P
   if (lockResult.rollout !== null) {
     await releaseLock(input, 'keep');
     return toJobResult(
-      buildRejection(
+      buildRejectedRunOutcome(
         'lock-held',
         'Another rollout started in the meantime. Re-run the job',
         buildReleaseSubject(input),
       ),
     );
   }
-  const failure = await runWhileHoldingLease(input, () => applyStablePinsAndWait(input, pendingPins, stable));
+  const failure = await runWhileHoldingLease(input, () => pinStableImagesAndWaitForUpdate(input, pendingPins, stable));
   return failure === null ? null : buildRejectedResult(input, [failure]);
 };

@@ -3,7 +3,7 @@
 
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
 import type { ReleaseSubject } from '../model/outcome.ts';
-import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
@@ -36,7 +36,7 @@ type NamespacedSubject = ReleaseSubject & { readonly namespace: string };
 const POLL_INTERVAL_MS: Ms = 2_000;
 const LOCK_ACQUIRE_TIMEOUT_MS: Ms = 120_000;
 
-const isRevisionStartedByAction = async (
+const isPendingHelmRevisionFromThisTool = async (
   { cluster, store, spec }: PendingReleaseInput,
   namespace: string,
   pendingRevision: HelmRevision,
@@ -50,7 +50,7 @@ const isRevisionStartedByAction = async (
 };
 
 /** The caller must hold the rollout lock while it waits for the pending Helm revision to be recovered. */
-const waitForRevisionRecovery = async (
+const waitForHelmRevisionRecovery = async (
   input: PendingReleaseInput,
   helm: HelmClient,
   namespace: string,
@@ -93,7 +93,7 @@ export const recoverPendingHelmRelease = async (
     );
     if (spec.command === 'plan' || latestRevision.number === handledRevisionNumber) return rejectedResult;
 
-    if (!(await isRevisionStartedByAction(input, namespace, latestRevision))) {
+    if (!(await isPendingHelmRevisionFromThisTool(input, namespace, latestRevision))) {
       // The pending revision may belong to a run that is promoting another Deployment of the same chart.
       const revision = await files.readRevision(helm, latestRevision.number);
       const otherDeployments = listOtherDeployments(
@@ -102,7 +102,7 @@ export const recoverPendingHelmRelease = async (
         spec.deployment,
       );
       const turn = await waitForRelatedRollouts(input, otherDeployments);
-      if (!turn.ok) return toJobResult(buildRejection('lock-held', turn.problem, subject));
+      if (!turn.ok) return toJobResult(buildRejectedRunOutcome('lock-held', turn.problem, subject));
       if (clock.now() >= lockUntil || input.cancelled.aborted) handledRevisionNumber = latestRevision.number;
       else await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
       continue;
@@ -121,7 +121,7 @@ export const recoverPendingHelmRelease = async (
     }
     const leaseAbort = new AbortController();
     const leaseRenewal = renewLeaseUntilAborted(input, leaseAbort.signal, () => undefined);
-    await waitForRevisionRecovery(input, helm, namespace, latestRevision).finally(() => leaseAbort.abort());
+    await waitForHelmRevisionRecovery(input, helm, namespace, latestRevision).finally(() => leaseAbort.abort());
     await leaseRenewal;
     await releaseLock(input, lockResult.rollout === null ? 'delete' : 'keep');
     handledRevisionNumber = latestRevision.number;

@@ -5,16 +5,16 @@ import { buildRejectionFromFindings } from '../model/rejection.ts';
 import type { PreflightInput } from '../preflight/context.ts';
 import type { NeededPermissions } from '../preflight/needed-permissions.ts';
 import { discoverReleasePermissions } from '../preflight/preflight.ts';
-import { withMergedRoleAdvice } from '../preflight/role-advice.ts';
+import { mergeRbacRolesInAdvice } from '../preflight/role-advice.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import type { Application } from '../whole-release/application.ts';
-import { listApplicationPermissions } from '../whole-release/plan/permissions.ts';
+import { listPermissionsForReleaseKinds } from '../whole-release/plan/permissions.ts';
 
 export type PermissionsInput = PreflightInput & { readonly files: Application };
 
 export const listAllReleasePermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
   const { permissions, watchdog } = await discoverReleasePermissions(input);
-  const applicationRules = await listApplicationPermissions({ ...input, application: input.files, stable: null });
+  const applicationRules = await listPermissionsForReleaseKinds({ ...input, application: input.files, stable: null });
   return { permissions: [...permissions, ...applicationRules], watchdog };
 };
 
@@ -23,7 +23,10 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
  * otherwise see only the first forbidden request, because the chart or manifests are loaded before the pre-flight
  * checks.
  */
-export const withApplicationRoleAdvice = async (input: PermissionsInput, result: JobResult): Promise<JobResult> => {
+export const addRbacRoleToChartOrManifestRejection = async (
+  input: PermissionsInput,
+  result: JobResult,
+): Promise<JobResult> => {
   const { outcome } = result;
   if (input.spec.application === undefined || outcome.kind !== 'rejected') return result;
   const { findings, subject } = outcome;
@@ -33,6 +36,6 @@ export const withApplicationRoleAdvice = async (input: PermissionsInput, result:
   );
   if (!mayBeDenied) return result;
   const permissions = await listAllReleasePermissions(input);
-  const findingsWithRole = await withMergedRoleAdvice(input, findings, permissions);
+  const findingsWithRole = await mergeRbacRolesInAdvice(input, findings, permissions);
   return toJobResult(buildRejectionFromFindings(findingsWithRole, subject));
 };

@@ -5,7 +5,7 @@ import type { RolloutCommand } from '../model/command.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
-import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../model/run-order.ts';
 import type { Spec } from '../model/spec.ts';
@@ -62,7 +62,7 @@ export const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseS
     const result = await tryRecoverOpenRollout(input, subject);
     if (result.kind !== 'held') return result;
     if (input.clock.now() >= giveUpAt || input.cancelled.aborted)
-      return toEndedRecovery(buildLockHeldRejection(result.held, subject));
+      return buildRecoveryResultThatEndsRun(buildLockHeldRejection(result.held, subject));
     const logState = { holder: `${result.held.by} ${result.held.step}`, at: input.clock.now() };
     if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_INTERVAL_MS) {
       logWaitingForLock(input, result.held, giveUpAt);
@@ -81,7 +81,10 @@ const explainRollbackRejection = (rollout: Rollout): string =>
     ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
     : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
-const toEndedRecovery = (outcome: RunOutcome): RecoveryResult => ({ kind: 'ended', result: toJobResult(outcome) });
+const buildRecoveryResultThatEndsRun = (outcome: RunOutcome): RecoveryResult => ({
+  kind: 'ended',
+  result: toJobResult(outcome),
+});
 
 const tryRecoverOpenRollout = async (
   input: RecoveryInput,
@@ -92,26 +95,26 @@ const tryRecoverOpenRollout = async (
     // The pre-flight checks report this missing RBAC permission together with all the others.
     if (state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
     const finding = toApiErrorFinding(state.problem, 'the state of an earlier rollout', input.cluster.server);
-    return toEndedRecovery(buildRejectionFromFindings([finding], subject));
+    return buildRecoveryResultThatEndsRun(buildRejectionFromFindings([finding], subject));
   }
   if (state.kind === 'none' && (state.lock === null || input.spec.command === 'plan')) return NO_OPEN_ROLLOUT;
 
   const openRollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
   if (input.spec.command === 'plan') {
-    if (state.lock !== null) return toEndedRecovery(buildLockHeldRejection(state.lock, subject));
+    if (state.lock !== null) return buildRecoveryResultThatEndsRun(buildLockHeldRejection(state.lock, subject));
     const text =
       openRollout !== null && getFailedCanaryExpiry(openRollout) !== null
         ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
         : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
-    return toEndedRecovery(buildRejection('lock-held', text, subject));
+    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('lock-held', text, subject));
   }
 
   const isOtherRelease = openRollout !== null && !isRolloutOfSameRelease(input.spec, openRollout);
   if (isOtherRelease) {
     const rejection = checkOpenRolloutBlocksRun(input, openRollout, subject);
-    if (rejection !== null) return toEndedRecovery(rejection);
+    if (rejection !== null) return buildRecoveryResultThatEndsRun(rejection);
   }
-  if (state.lock !== null && input.spec.lockWaitMs === 0) logWatchingLease(input, state.lock);
+  if (state.lock !== null && input.spec.lockWaitMs === 0) logLeaseTakeoverWait(input, state.lock);
   const isRevertToStable = isOtherRelease && (await isRevertToStableVersion(input, openRollout));
 
   const takeover = await takeOverRollout(
@@ -121,8 +124,10 @@ const tryRecoverOpenRollout = async (
   );
   if (takeover.kind === 'none') return NO_OPEN_ROLLOUT;
   if (takeover.kind === 'held') return { kind: 'held', held: takeover };
-  if (takeover.kind === 'declined') return toEndedRecovery(buildRejection('stable-not-healthy', takeover.why, subject));
-  if (takeover.kind !== 'taken') return toEndedRecovery(buildRejection('lock-held', takeover.why, subject));
+  if (takeover.kind === 'declined')
+    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('stable-not-healthy', takeover.why, subject));
+  if (takeover.kind !== 'taken')
+    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('lock-held', takeover.why, subject));
 
   const { namespace, deployment } = takeover.rollout.plan.target;
   input.onLocked({ namespace, deployment });
@@ -139,7 +144,7 @@ const checkOpenRolloutBlocksRun = (
   subject: ReleaseSubject,
 ): RunOutcome | null => {
   if (input.spec.command === 'rollback' && getFailedCanaryExpiry(rollout) === null)
-    return buildRejection('command-refused', explainRollbackRejection(rollout), subject);
+    return buildRejectedRunOutcome('command-refused', explainRollbackRejection(rollout), subject);
   return rejectIfNewerRunExists(input, rollout.plan.run, subject);
 };
 
@@ -234,7 +239,7 @@ const shouldRunEndAfterTakeover = (input: RecoveryInput, takenRollout: Rollout, 
 const logLockMessage = ({ clock, log }: RecoveryInput, text: string): void =>
   log({ at: clock.now(), group: 'Lock', level: 'info', text });
 
-const logWatchingLease = (input: RecoveryInput, { runUrl, by }: LockHeldResult): void =>
+const logLeaseTakeoverWait = (input: RecoveryInput, { runUrl, by }: LockHeldResult): void =>
   logLockMessage(
     input,
     `Another rollout holds the lock (${runUrl ?? by}). This run takes over if the Lease is not renewed for 30s`,
@@ -253,5 +258,5 @@ export const buildLockHeldRejection = (lockInfo: Omit<LockHeldResult, 'kind'>, s
   const run = lockInfo.runUrl ?? lockInfo.by;
   const since = lockInfo.since === null ? '' : ` since ${lockInfo.since}`;
   const step = lockInfo.step === null ? '' : `, ${lockInfo.step}`;
-  return buildRejection('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
+  return buildRejectedRunOutcome('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
 };

@@ -8,11 +8,11 @@ import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
-import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import { buildFirstReleasePlan } from '../preflight/first-release.ts';
-import { withCheckJobs } from '../preflight/jobs.ts';
+import { validateAndPlanCheckJobs } from '../preflight/jobs.ts';
 import { buildPlanDetails } from '../preflight/plan-details.ts';
 import { type PreflightResult, type ReadyPreflight, runPreflight } from '../preflight/preflight.ts';
 import { buildUnchangedOutcome } from '../preflight/unchanged.ts';
@@ -31,11 +31,11 @@ import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 import type { Application } from '../whole-release/application.ts';
 import {
-  buildDirectPlanOutcome,
+  buildPlanOutcomeWithoutCanary,
   createNamespaceIfRequested,
   type DirectReleasePlan,
   findOtherDeployments,
-  runApplicationPreflight,
+  runPreflightForChartOrManifests,
   runReleaseWithoutCanary,
 } from './application.ts';
 import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollout } from './recovery.ts';
@@ -104,16 +104,16 @@ const retryDuringApiOutage = async <Value>(
 };
 
 /** Resumes or ends any rollout that an earlier run left open, and checks the order of workflow runs. */
-export const recoverEarlierRuns = (input: ReleaseInput): Promise<RecoveryResult> =>
+export const recoverRolloutsOfEarlierRuns = (input: ReleaseInput): Promise<RecoveryResult> =>
   retryDuringApiOutage(
     input,
-    () => recoverEarlierRunsOnce(input),
+    () => tryRecoverRolloutsOfEarlierRuns(input),
     (recovery) => (recovery.kind === 'ended' ? findTransientApiError(recovery.result) : null),
   );
 
 /**
  * Runs the pre-flight checks, takes the lock, reconciles the rollout to its end, and cleans up. Expected failures are
- * returned as outcomes, not thrown. If the caller has already run `recoverEarlierRuns`, it passes the result as
+ * returned as outcomes, not thrown. If the caller has already run `recoverRolloutsOfEarlierRuns`, it passes the result as
  * `recovery`, so that the first attempt does not repeat it.
  */
 export const runCanaryRelease = (input: ReleaseInput, recovery?: RecoveryResult): Promise<JobResult> =>
@@ -129,27 +129,27 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   const subject = buildReleaseSubject(input, namespace);
 
   // Wait until no other rollout is open, either of this Deployment or of another one in the same chart or manifests.
-  let recovery = earlierRecovery ?? (await recoverEarlierRunsOnce(input));
+  let recovery = earlierRecovery ?? (await tryRecoverRolloutsOfEarlierRuns(input));
   if (recovery.kind === 'ended') return recovery.result;
   const otherDeployments = await findOtherDeployments(input, namespace);
   const turn = await waitForRelatedRollouts(input, otherDeployments);
   if (!turn.ok) {
     const code = input.cancelled.aborted ? 'cancelled' : 'lock-held';
-    return toJobResult(buildRejection(code, turn.problem, subject));
+    return toJobResult(buildRejectedRunOutcome(code, turn.problem, subject));
   }
   if (turn.value.hasWaited) {
     // A newer push may have been released while this run was waiting.
-    recovery = await recoverEarlierRunsOnce(input);
+    recovery = await tryRecoverRolloutsOfEarlierRuns(input);
     if (recovery.kind === 'ended') return recovery.result;
   }
 
   // Run the pre-flight checks. Cancellation is tested first, because aborted checks look like an unreachable cluster.
-  const preflight = await runApplicationPreflight(input, namespace, (checkInput) =>
+  const preflight = await runPreflightForChartOrManifests(input, namespace, (checkInput) =>
     runDeploymentPreflight(checkInput, namespace),
   );
   if (input.cancelled.aborted) {
     const text = 'The workflow run was cancelled before anything was changed';
-    return toJobResult(buildRejection('cancelled', text, subject));
+    return toJobResult(buildRejectedRunOutcome('cancelled', text, subject));
   }
   // If another run started a rollout meanwhile, the pre-flight checks may have seen its objects and reached a wrong
   // result. Starting over waits for that run, or reports it as the real cause.
@@ -176,7 +176,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   return startAndReconcileRollout(input, preflight, lock.token, recovery.warning);
 };
 
-const recoverEarlierRunsOnce = async (input: ReleaseInput): Promise<RecoveryResult> => {
+const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<RecoveryResult> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const subject = buildReleaseSubject(input, namespace);
   const recovery = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subject);
@@ -197,7 +197,7 @@ const recoverEarlierRunsOnce = async (input: ReleaseInput): Promise<RecoveryResu
 /** Runs the pre-flight checks of the Deployment, and of the workflows and Jobs in `checks`. */
 const runDeploymentPreflight = async (input: ReleaseInput, namespace: string): Promise<PreflightResult> => {
   const pendingResult = runPreflight({ ...input, namespace, now: input.clock.now(), signal: input.cancelled });
-  return withCheckJobs(input, await withWorkflowChecks(input, pendingResult));
+  return validateAndPlanCheckJobs(input, await withWorkflowChecks(input, pendingResult));
 };
 
 const buildPlanOutcome = async (
@@ -205,7 +205,7 @@ const buildPlanOutcome = async (
   preflight: ReadyPreflight | PreparedFirstRelease | DirectReleasePlan,
   namespace: string,
 ): Promise<RunOutcome> => {
-  if (preflight.kind === 'direct') return buildDirectPlanOutcome(input, preflight, namespace);
+  if (preflight.kind === 'direct') return buildPlanOutcomeWithoutCanary(input, preflight, namespace);
   if (preflight.kind === 'first')
     return buildFirstReleasePlan(preflight, buildReleaseSubject(input, namespace), input.rolloutId);
   const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
@@ -262,7 +262,7 @@ const acquireReleaseLock = async (
     // plan or ownership annotations.
     await input.store.release(true, AbortSignal.timeout(20_000));
     const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
-    return { kind: 'rejected', rejection: buildRejection('lock-held', text, subject) };
+    return { kind: 'rejected', rejection: buildRejectedRunOutcome('lock-held', text, subject) };
   }
   if (turn !== null && !(await areRelatedRolloutsUnchanged(input, turn))) {
     await input.store.release(false, AbortSignal.timeout(20_000));

@@ -4,7 +4,7 @@
 import type { RunInfo } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { Spec } from '../model/spec.ts';
-import { buildWorkloadRequest, completeManifestByDryRun } from '../preflight/workload-request.ts';
+import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../preflight/workload-request.ts';
 import { isStableDeployedByUser } from '../rollout/machine/phases/in-place.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
@@ -27,7 +27,7 @@ export const isRevertToStableVersion = async (
   const workloadRequest = buildWorkloadRequest({ spec, namespace, rolloutId, run });
   const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(workloadRequest), cancelled);
   if (readResult.kind === 'failed') return false;
-  const { request } = await completeManifestByDryRun(
+  const { request } = await resolvePodTemplateByDryRun(
     { cluster, workload, signal: cancelled },
     workloadRequest,
     readResult.cache,

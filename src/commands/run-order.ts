@@ -4,7 +4,7 @@
 import type { Finding } from '../findings/finding.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
-import { buildRejection } from '../model/rejection.ts';
+import { buildRejectedRunOutcome } from '../model/rejection.ts';
 import { isLaterAttemptOfStep, type RunAttempt } from '../model/run-order.ts';
 import type { Spec } from '../model/spec.ts';
 import { checkWorkflowRunOrder } from '../rules/run-order.ts';
@@ -28,7 +28,7 @@ export const rejectIfNewerRunExists = (
 ): RunOutcome | null => {
   const finding = checkRunOrder(input, otherRun);
   return finding?.severity === 'error'
-    ? buildRejection(finding.code, `${finding.message}. ${finding.advice}`, subject)
+    ? buildRejectedRunOutcome(finding.code, `${finding.message}. ${finding.advice}`, subject)
     : null;
 };
 

@@ -4,7 +4,7 @@ import type { Position } from '../findings/finding.ts';
 import type { ConfigFinding } from '../findings/position.ts';
 import type { ControlSpec } from '../model/spec.ts';
 import { targetsAllNamespaces } from './control-spec.ts';
-import { isUrgentCommand } from './inputs/commands.ts';
+import { isEmergencyCommand } from './inputs/commands.ts';
 import { findInputDefinition, INPUT_NAMES, type InputName } from './inputs/inputs.ts';
 import type { ConfigReader } from './reader/fields.ts';
 import { findClosestName } from './text/words.ts';
@@ -39,13 +39,13 @@ type CommandScope = 'one-rollout' | 'one-namespace' | 'all-namespaces';
  * Selects the errors that must stop the command. For an urgent command such as `abort`, these are only the errors that
  * could change its target or its status page.
  */
-export const selectBlockingIssues = (
+export const selectErrorsThatBlockCommand = (
   issues: readonly ConfigFinding[],
   command: ControlSpec['command'],
   reader: ConfigReader,
   sources: ConfigSources,
 ): readonly ConfigFinding[] => {
-  if (!isUrgentCommand(command)) return issues;
+  if (!isEmergencyCommand(command)) return issues;
   const scope = getCommandScope(reader, command);
   return issues.filter(
     ({ at }) =>

@@ -4,7 +4,7 @@ import type { ParsedInputs } from './parsed-inputs.ts';
 import { readValidMetricSources } from './providers/providers.ts';
 import { type ConfigReader, readTextInput, requireInput } from './reader/fields.ts';
 import { readNamespaceInput, readObjectNameInput } from './reader/object-names.ts';
-import { buildExternalControlSpec } from './release/external-controller.ts';
+import { buildFlaggerOrArgoCommandSettings } from './release/external-controller.ts';
 import { withDefaultRule } from './text/reporter.ts';
 
 const ALL_NAMESPACES = '*';
@@ -36,9 +36,9 @@ export const buildControlSpec = (
     command,
     ...target,
     sources,
-    until: readResumeUntil(reader, inputs, command),
+    until: readUntilInputForResume(reader, inputs, command),
     podLogs: inputs.podLogs,
-    ...buildExternalControlSpec(reader, inputs),
+    ...buildFlaggerOrArgoCommandSettings(reader, inputs),
     failOnRollback: inputs.failOnRollback,
     ...(jobs && { jobs }),
     ...(inputs.load && { load: inputs.load }),
@@ -75,5 +75,8 @@ const readAllNamespacesTarget = (reader: ConfigReader): CommandTarget => {
  * `resume` takes `until` only from the workflow's inputs. The config file's value is meant for `run`, and would pause
  * the resumed rollout again immediately.
  */
-const readResumeUntil = (reader: ConfigReader, inputs: ParsedInputs, command: ControlSpec['command']): Until | null =>
-  command === 'resume' && reader.getInput('until')?.source === 'input' ? inputs.conduct.until : null;
+const readUntilInputForResume = (
+  reader: ConfigReader,
+  inputs: ParsedInputs,
+  command: ControlSpec['command'],
+): Until | null => (command === 'resume' && reader.getInput('until')?.source === 'input' ? inputs.conduct.until : null);

@@ -1,7 +1,12 @@
 // Merges the inputs and the config file into one reader, which the parser of each input uses.
 
 import { createFinding, type Finding } from '../findings/finding.ts';
-import { type ConfigFinding, createConfigFinding, downgradeToWarning, getInputPosition } from '../findings/position.ts';
+import {
+  buildWholeInputPosition,
+  type ConfigFinding,
+  createConfigFinding,
+  downgradeToWarning,
+} from '../findings/position.ts';
 import type { FindConversions } from '../kube/manifests/read.ts';
 import { type ConfigFile, parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';
@@ -93,7 +98,7 @@ const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding
   // `toJSON`. `image` is exempt, because it may contain other text and has its own message for this mistake.
   if (name !== 'image' && STRINGIFIED_ARRAY_OR_OBJECT.test(text.trim())) {
     const message = `${quoteUserValue(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
-    issues.push(createConfigFinding('invalid-type', getInputPosition(name), message));
+    issues.push(createConfigFinding('invalid-type', buildWholeInputPosition(name), message));
     return null;
   }
   if (!YAML_INPUTS.includes(name)) return parseInputText(name, text);
@@ -128,7 +133,7 @@ const checkUnknownInputs = (text: RawConfigText): readonly ConfigFinding[] => {
   return unknownNames.map((name) =>
     createConfigFinding(
       'unknown-input',
-      getInputPosition(name),
+      buildWholeInputPosition(name),
       `Unknown input ${quoteUserValue(name)}${findInputAliasAdvice(name) ?? suggestClosestName(name, INPUT_NAMES)}`,
     ),
   );

@@ -29,7 +29,7 @@ export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
   const parsedTree = (tree.kind === 'scalar' ? parseEmbeddedYaml(tree) : null) ?? tree;
   const [firstEntry, ...otherEntries] = parsedTree.kind === 'map' ? parsedTree.entries : [];
   if (firstEntry?.key === name && otherEntries.length === 0)
-    return normaliseYamlListInput(name, mapTreePositions(firstEntry.value, createRepeatedKeyStripper(name)));
+    return normaliseYamlListInput(name, mapTreePositions(firstEntry.value, createDuplicateInputNameRemover(name)));
 
   const items = listYamlInputItems(name, parsedTree);
   if (items === null) return parsedTree;
@@ -45,18 +45,18 @@ export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
  */
 const listYamlInputItems = (name: string, tree: Tree): readonly Tree[] | null => {
   if (tree.kind === 'list') return tree.items;
-  if (tree.kind === 'map') return [toFirstListItem(name, tree)];
+  if (tree.kind === 'map') return [withKeyPathsOfFirstListItem(name, tree)];
   return expandScalarShorthand(name, tree);
 };
 
 const expandScalarShorthand = (name: string, tree: Tree): readonly MapTree[] | null =>
   tree.kind === 'scalar' ? (SHORTHAND_EXPANDERS[name]?.(tree) ?? null) : null;
 
-const createRepeatedKeyStripper =
+const createDuplicateInputNameRemover =
   (name: string) =>
   (place: SourcePosition): SourcePosition => ({ ...place, path: place.path.replace(`${name}.${name}`, name) });
 
-const toFirstListItem = (name: string, tree: MapTree): Tree =>
+const withKeyPathsOfFirstListItem = (name: string, tree: MapTree): Tree =>
   mapTreePositions(tree, (place) => ({ ...place, path: `${name}[0]${place.path.slice(name.length)}` }));
 
 const buildSingleEntryMap = (key: string, tree: ScalarTree, value: string | number, place: SourcePosition): MapTree => {
@@ -122,7 +122,7 @@ const HEAD_AS_GET_WARNING = '`HEAD` checks are sent as `GET`. Remove the method'
 /** Matches a path with a port, such as `:8080/healthz`, as copied from a probe or a port-forward URL. */
 const PORT_AND_PATH = /^(?:https?:\/\/localhost)?:([\w-]+)(\/.*)$/i;
 
-const buildStringEntry = (key: string, tree: ScalarTree, text: string): YamlMapEntry => ({
+const buildYamlStringEntry = (key: string, tree: ScalarTree, text: string): YamlMapEntry => ({
   key,
   place: tree.place,
   value: { ...tree, value: text, text },
@@ -148,8 +148,8 @@ const expandCheckPathShorthand = (tree: ScalarTree): readonly MapTree[] => {
     if (GET_OR_HEAD.test(word)) continue;
     const portAndPath = hasCurlOrWgetCommand(tree) ? null : PORT_AND_PATH.exec(word);
     const [, port, path = word] = portAndPath ?? [];
-    const entries = [buildStringEntry('path', tree, path)];
-    if (port !== undefined) entries.push(buildStringEntry('port', tree, port));
+    const entries = [buildYamlStringEntry('path', tree, path)];
+    if (port !== undefined) entries.push(buildYamlStringEntry('port', tree, port));
     const isHead = words[index - 1]?.toUpperCase() === 'HEAD';
     checks.push({ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET_WARNING }) });
   }
@@ -164,8 +164,8 @@ const expandLoadShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
   const matches = [...tree.text.matchAll(/(?:\b([A-Za-z]+)\s+(?=\/))?(\S+?),?(?=\s|$)/g)];
   if (typeof tree.value !== 'string' || matches.length === 0) return null;
   return matches.map(([, method, path = '']) => {
-    const entries = [buildStringEntry('path', tree, path)];
-    if (method !== undefined) entries.push(buildStringEntry('method', tree, method));
+    const entries = [buildYamlStringEntry('path', tree, path)];
+    if (method !== undefined) entries.push(buildYamlStringEntry('method', tree, method));
     return { kind: 'map', entries, place: tree.place };
   });
 };
@@ -181,7 +181,7 @@ const convertHttpProbeToCheckEntries = ({ entries }: MapTree): readonly YamlMapE
   if (schemeName === 'http') return entriesWithoutScheme;
   if (schemeName !== 'https' || port?.kind !== 'scalar') return entries;
   return entriesWithoutScheme.map((entry) =>
-    entry.key === 'port' ? buildStringEntry('port', port, `https:${port.text}`) : entry,
+    entry.key === 'port' ? buildYamlStringEntry('port', port, `https:${port.text}`) : entry,
   );
 };
 

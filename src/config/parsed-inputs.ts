@@ -13,16 +13,16 @@ import {
   readOptionalChoiceInput,
 } from './reader/fields.ts';
 import { readObjectNameInput } from './reader/object-names.ts';
-import { readApplicationSpec } from './release/application.ts';
+import { readHelmApplyAndRelatedInputs } from './release/application.ts';
 import { readCanarySize } from './release/canary-size.ts';
 import { readChecksInput } from './release/checks.ts';
-import { readClusterOptions } from './release/cluster-options.ts';
+import { readAllowCopyAndPromoteAtInputs } from './release/cluster-options.ts';
 import { readMirrorPercentage, readPreviewAndMatchInputs } from './release/cohort.ts';
 import { readEngineInput } from './release/external-controller.ts';
 import { readImageInput } from './release/images.ts';
 import { readLoadSpec } from './release/load.ts';
 import { readLockInputs, readRolloutPolicy } from './release/policy.ts';
-import { type AdapterCatalog, readRouteChoice } from './release/routes.ts';
+import { type AdapterCatalog, readRouteInputEntries } from './release/routes.ts';
 import { readRolloutSteps, resolveSelectorSwitchFallback } from './release/steps.ts';
 import { readWatchdogSpec } from './release/watchdog.ts';
 import { withDefaultRule } from './text/reporter.ts';
@@ -59,7 +59,7 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
   );
 
   const images = readImages(withDefaultRule('invalid-image', reader));
-  const application = readApplicationSpec(reader, images);
+  const application = readHelmApplyAndRelatedInputs(reader, images);
   const service = readObjectNameInput(reader, 'service', 'label');
   const selectorFallback = resolveSelectorSwitchFallback(reader, route, steps);
   const canarySize = readCanarySize(reader, splitBy);
@@ -74,7 +74,7 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
   const conduct = readRolloutPolicy(reader);
   const watchdog = readWatchdogSpec(withDefaultRule('invalid-watchdog', reader));
   const canaryDeployment = readObjectNameInput(reader, 'canary-deployment', 'subdomain');
-  const surroundings = readClusterOptions(reader);
+  const surroundings = readAllowCopyAndPromoteAtInputs(reader);
 
   const checks = readChecksInput(withDefaultRule('invalid-check', reader));
   const load = readLoadSpec(withDefaultRule('invalid-load', reader));
@@ -114,7 +114,7 @@ const readRouteInput = (reader: ConfigReader, catalog: AdapterCatalog): RouteCho
   const tree = getValidInput(reader, 'route');
   if (tree === null) return null;
   if (tree.kind === 'scalar' && tree.text.trim().toLowerCase() === 'auto') return null;
-  return readRouteChoice(tree, catalog, reader.report);
+  return readRouteInputEntries(tree, catalog, reader.report);
 };
 
 const readImages = (reader: ConfigReader): ParsedInputs['images'] => {

@@ -2,7 +2,7 @@ import { withoutAllowedWarnings } from '../findings/allow.ts';
 import type { Finding } from '../findings/finding.ts';
 import { type ConfigFinding, createConfigFinding, downgradeToWarning } from '../findings/position.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
-import { selectBlockingIssues } from './blocking-errors.ts';
+import { selectErrorsThatBlockCommand } from './blocking-errors.ts';
 import { buildControlSpec } from './control-spec.ts';
 import { type CollectedFindings, createConfigReader, listSetInputNames, type RawConfigText } from './create-reader.ts';
 import type { ConfigFile } from './file.ts';
@@ -32,14 +32,14 @@ export type ConfigResult = (
  * `pause`, `abort` and `sweep`, errors in inputs that the command does not use become warnings. Never throws.
  */
 export const parseConfigToSpec = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
-  const selectedResult = parseSelectedConfig(text, catalog);
+  const selectedResult = parseConfigForCurrentJob(text, catalog);
   const completeResult = withOtherEnvironmentIssues(selectedResult, text, catalog);
   const result = redactConfigFindings(completeResult, text);
   return { ...result, warnings: withoutAllowedWarnings(result.warnings, result.allow) };
 };
 
 /** Parses the configuration of the environment and service that this job selects. */
-const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
+const parseConfigForCurrentJob = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const findings: CollectedFindings = { issues: [], warnings: [] };
   const reader = createConfigReader(text, findings);
   if (text.shadowedFile !== undefined)
@@ -51,7 +51,7 @@ const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): Conf
   const command = readCommandInput(reader);
   const context: ParseContext = { text, catalog, reader, findings };
   if (command === null || command === 'migrate' || isControlCommand(command))
-    return parseControlConfig(command, context);
+    return parseNonReleaseCommandConfig(command, context);
   return parseReleaseConfig(command, context);
 };
 
@@ -75,7 +75,7 @@ interface ParseContext {
 const parseReleaseConfig = (command: Spec['command'], context: ParseContext): ConfigResult => {
   const { issues, warnings } = context.findings;
   let { reader } = context;
-  if (command === 'rollback') reader = withIneffectiveGatesAsWarnings(reader, warnings);
+  if (command === 'rollback') reader = withIneffectiveMetricErrorsAsWarnings(reader, warnings);
 
   const isAnalysisSkipped = readBooleanInput(reader, 'skip-analysis');
   if (isAnalysisSkipped) reader = withoutAnalysisInputs(reader);
@@ -87,7 +87,7 @@ const parseReleaseConfig = (command: Spec['command'], context: ParseContext): Co
 
   const inputs = readAllInputs(reader, context.catalog);
   const settings = readRunSettings(reader);
-  const spec = buildReleaseSpec(reader, isAnalysisSkipped ? withSingleStep(inputs) : inputs, command);
+  const spec = buildReleaseSpec(reader, isAnalysisSkipped ? withSkipAnalysisStep(inputs) : inputs, command);
 
   const { allow } = inputs.surroundings;
   if (spec === null || issues.length > 0)
@@ -95,20 +95,20 @@ const parseReleaseConfig = (command: Spec['command'], context: ParseContext): Co
   return { kind: 'release', spec, settings, allow, warnings };
 };
 
-const withIneffectiveGatesAsWarnings = (reader: ConfigReader, warnings: Finding[]): ConfigReader => ({
+const withIneffectiveMetricErrorsAsWarnings = (reader: ConfigReader, warnings: Finding[]): ConfigReader => ({
   ...reader,
   reportIneffectiveGate: (rule, place, message) =>
     warnings.push(downgradeToWarning(createConfigFinding(rule, place, message))),
 });
 
-const withSingleStep = (inputs: ParsedInputs): ParsedInputs => ({
+const withSkipAnalysisStep = (inputs: ParsedInputs): ParsedInputs => ({
   ...inputs,
   skipsAnalysis: true,
   steps: [buildSkipAnalysisStep(inputs.splitBy === 'replicas' || inputs.surroundings.promoteAt === 'last-step')],
 });
 
 /** Parses the configuration of a command that does not release. `requestedCommand` is null if `command` is invalid. */
-const parseControlConfig = (
+const parseNonReleaseCommandConfig = (
   requestedCommand: ControlSpec['command'] | 'migrate' | null,
   { text, catalog, reader, findings: { issues, warnings } }: ParseContext,
 ): ConfigResult => {
@@ -127,7 +127,7 @@ const parseControlConfig = (
   if (requestedCommand === null) return { kind: 'invalid', issues: sortedIssues, settings, allow, warnings };
 
   const sources = { inputs: listSetInputNames(text), file: text.file?.path ?? null };
-  const blockingIssues = selectBlockingIssues(sortedIssues, command, reader, sources);
+  const blockingIssues = selectErrorsThatBlockCommand(sortedIssues, command, reader, sources);
   if (blockingIssues.length > 0) return { kind: 'invalid', issues: blockingIssues, settings, allow, warnings };
   if (control === null) return { kind: 'invalid', issues: sortedIssues, settings, allow, warnings };
 
@@ -153,7 +153,7 @@ const withOtherEnvironmentIssues = (
   const hasExternalController = text.hasExternalController ?? false;
   const validatePartialConfig = (inputs: RawConfigText['inputs'], file: ConfigFile): readonly ConfigFinding[] =>
     listConfigErrors(
-      parseSelectedConfig({ inputs, unknownInputs: [], file, hasExternalController, isPartial: true }, catalog),
+      parseConfigForCurrentJob({ inputs, unknownInputs: [], file, hasExternalController, isPartial: true }, catalog),
     );
   const knownIssues = listConfigErrors(result);
   const otherFindings = checkOtherEnvironments(

@@ -1,6 +1,6 @@
 import { CLUSTER_NAME_RULE, isClusterName } from '../model/cluster-name.ts';
 import type { NotifierSettings } from '../model/notification.ts';
-import { type FleetSettings, readFleetSettings } from './fleet/settings.ts';
+import { type FleetSettings, readEnvironmentAndMultiClusterInputs } from './fleet/settings.ts';
 import { readNotifierSettings } from './notifier-settings.ts';
 import { warnOfSuspectUrlsAndHeaders } from './providers/providers.ts';
 import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from './reader/fields.ts';
@@ -41,7 +41,7 @@ export const readRunSettings = (reader: ConfigReader): Settings => {
     comment: readChoiceInput(reader, 'comment'),
     commitStatus: readChoiceInput(reader, 'commit-status'),
     ...(clusterName === null ? {} : { clusterName }),
-    ...readFleetSettings(reader, clusterName),
+    ...readEnvironmentAndMultiClusterInputs(reader, clusterName),
   };
 };
 

@@ -2,36 +2,36 @@ import { formatObjectRef } from '../kube/objects/objects.ts';
 import type { CommandName } from '../model/command.ts';
 import { isControllerReleaseOver } from '../model/external.ts';
 import type { RolloutEntry, RunOutcome } from '../model/outcome.ts';
-import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import { isCommandForAnotherRollout } from '../model/run-order.ts';
 import type { ControlSpec } from '../model/spec.ts';
 import type { CommandSender } from '../ports/host.ts';
 import { checkRbacPermissions } from '../preflight/rbac.ts';
-import { describeControllerStatus } from '../report/controllers/describe.ts';
+import { describeExternalControllerStatus } from '../report/controllers/describe.ts';
 import { formatCommandRejection } from '../rollout/machine/commands.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { findMissingMetricInputs } from '../rollout/reconciler/sampling.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { createReason } from './adapters/shared.ts';
+import { createOutcomeReason } from './adapters/shared.ts';
 import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
 import { findControllerObjectByName, listControllerObjects, markSnapshotStale, pollController } from './observe.ts';
-import { explainUnreachableUntil, listControllerPermissions } from './prepare.ts';
+import { explainUnreachableUntilWeight, listControllerPermissions } from './prepare.ts';
 import { followControllerRelease } from './reconcile.ts';
-import { readReleaseNote } from './release-note.ts';
+import { readControllerReleaseNote } from './release-note.ts';
 import {
   explainReleaseOfAnotherRun,
   findAnnotatedRelease,
-  isRerunAtUntilGate,
-  wasOwnReleasePromoted,
+  isRerunAwaitingApprovalAtUntilWeight,
+  wasReleaseOfThisRunPromoted,
 } from './run-order.ts';
 import {
   buildControllerCommandRequests,
-  createDefaultReleaseNote,
+  createControllerReleaseNoteFromCluster,
   getControllerStatus,
   restoreTrackedRelease,
   updateTrackedRelease,
 } from './track.ts';
-import { executeControllerCommand, notifyBeforeLeavingRelease, saveReleaseNote } from './write.ts';
+import { executeControllerCommand, saveControllerReleaseNote, sendFinalNotificationOfJob } from './write.ts';
 
 export type ControllerCommandInput = FollowContext & CommandSender & { readonly spec: ControlSpec };
 
@@ -48,7 +48,7 @@ export const findActiveControllerRelease = (input: FollowContext, snapshot: Cont
     restoreTrackedRelease(
       input,
       snapshot,
-      createDefaultReleaseNote(snapshot, snapshot.controller.getTemplateOwner(snapshot).name),
+      createControllerReleaseNoteFromCluster(snapshot, snapshot.controller.getTemplateOwner(snapshot).name),
     ),
   );
   const status = getControllerStatus(currentRelease);
@@ -83,7 +83,7 @@ const explainCommandRejection = (
   const rejectionReason =
     explainReleaseOfAnotherRun(input, release) ??
     input.mayNotSteer(release.rollout) ??
-    explainUnreachableUntil(release.snapshot, input.spec.until);
+    explainUnreachableUntilWeight(release.snapshot, input.spec.until);
   if (rejectionReason !== null) return rejectionReason;
   const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
   if (isResumingUnfollowedRelease && findMissingMetricInputs(input.source, release.note.metrics) !== null)
@@ -96,7 +96,7 @@ const explainCommandRejection = (
 
 const buildCommandSentOutcome = (release: TrackedRelease, name: CommandName, failed = false): RunOutcome => ({
   kind: 'accepted',
-  reason: createReason('handed-over', `Sent \`${name}\`. ${describeControllerStatus(release.rollout)}`),
+  reason: createOutcomeReason('handed-over', `Sent \`${name}\`. ${describeExternalControllerStatus(release.rollout)}`),
   rollouts: [toControllerRolloutEntry(release)],
   failed,
 });
@@ -118,7 +118,7 @@ const followReleaseAfterCommand = async (
   const shouldKeepFollowing = name === 'abort' || name === 'promote';
   if (note.leftAt !== null && name !== 'pause') {
     const adoptedRelease = { ...release, note: { ...note, leftAt: null } };
-    await saveReleaseNote(input, adoptedRelease);
+    await saveControllerReleaseNote(input, adoptedRelease);
     input.onReleaseStarted(release.snapshot.ref.namespace, note);
     return followControllerRelease(input, adoptedRelease, { ...note.conduct, until: input.spec.until, endsAt });
   }
@@ -144,7 +144,7 @@ const followReleaseAfterCommand = async (
   if (note.leftAt !== null)
     await Promise.all([
       input.reportOtherRelease(updatedRelease.rollout),
-      notifyBeforeLeavingRelease(input, updatedRelease),
+      sendFinalNotificationOfJob(input, updatedRelease),
     ]);
   return toJobResult(buildCommandSentOutcome(updatedRelease, name));
 };
@@ -192,18 +192,18 @@ export const sendCommandToController = async (
   if (release === null && name === 'resume') {
     // A `resume` job must report the release's outcome, even if Flagger or Argo Rollouts finished it after the earlier
     // job ended at `until`.
-    const finishedRelease = findOwnFinishedRelease(input, snapshot);
+    const finishedRelease = findFinishedReleaseOfThisRun(input, snapshot);
     if (finishedRelease !== null)
       return followControllerRelease(input, finishedRelease, { until: null, onCancel: 'keep', endsAt: 0 });
   }
   const isOwnReleaseOver = release === null || explainReleaseOfAnotherRun(input, release) !== null;
-  if (isOwnReleaseOver && (name === 'resume' || name === 'promote') && wasOwnReleasePromoted(input, snapshot)) {
-    const reason = createReason('already-running', "This run's release is already promoted");
+  if (isOwnReleaseOver && (name === 'resume' || name === 'promote') && wasReleaseOfThisRunPromoted(input, snapshot)) {
+    const reason = createOutcomeReason('already-running', "This run's release is already promoted");
     return toJobResult({ kind: 'unchanged', reason, subject, findings: [] });
   }
   if (release === null)
     return toJobResult(
-      buildRejection(
+      buildRejectedRunOutcome(
         'no-rollout',
         `${snapshot.controller.title} has no release of ${formatObjectRef(snapshot.ref)} in progress`,
         subject,
@@ -211,16 +211,16 @@ export const sendCommandToController = async (
     );
   const rejectionReason = explainCommandRejection(input, release, name);
   if (rejectionReason !== null)
-    return toJobResult(buildRejection('command-refused', formatCommandRejection(rejectionReason), subject));
+    return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(rejectionReason), subject));
 
   const { by, commandId: id, rolloutId } = input;
-  const isRepeat = name === 'resume' && isRerunAtUntilGate(input, release, spec.until);
+  const isRepeat = name === 'resume' && isRerunAwaitingApprovalAtUntilWeight(input, release, spec.until);
   const isNeeded = !isRepeat && buildControllerCommandRequests(release, getControllerStatus(release), name).ok;
   let updatedRelease = release;
   if (isNeeded) updatedRelease = await executeControllerCommand(input, release, { name, by, id, rolloutId, raw: name });
   const failureReason = updatedRelease.note.asked.find((command) => command.id === id)?.refused ?? null;
   if (failureReason !== null)
-    return toJobResult(buildRejection('command-refused', formatCommandRejection(failureReason), subject));
+    return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(failureReason), subject));
   return followReleaseAfterCommand(input, updatedRelease, name);
 };
 
@@ -228,8 +228,11 @@ export const sendCommandToController = async (
  * Returns the finished release that is recorded in the annotation of the Flagger Canary or Argo Rollout. Returns null
  * if there is none, or if this job may not control it.
  */
-const findOwnFinishedRelease = (input: ControllerCommandInput, snapshot: ControllerPoll): TrackedRelease | null => {
-  const note = readReleaseNote(snapshot.object);
+const findFinishedReleaseOfThisRun = (
+  input: ControllerCommandInput,
+  snapshot: ControllerPoll,
+): TrackedRelease | null => {
+  const note = readControllerReleaseNote(snapshot.object);
   if (note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
   const release = restoreTrackedRelease(input, snapshot, note);
   return input.mayNotSteer(release.rollout) === null ? release : null;

@@ -65,7 +65,7 @@ export const createCancellableTimeout = ({ cancelled }: Pick<FollowContext, 'can
 export const sleepUnlessCancelled = (input: FollowContext, ms: Ms): Promise<void> =>
   input.clock.sleepUntil(input.clock.now() + ms, createCancellableTimeout(input)).catch(() => undefined);
 
-export const logFollowMessage = (
+export const logControllerReleaseMessage = (
   { log, clock }: FollowContext,
   text: string,
   level: 'info' | 'warning' = 'info',

@@ -13,7 +13,7 @@ import {
 import type { Observation, VersionStatus } from '../model/observation.ts';
 import type { Target } from '../model/plan.ts';
 import { readPodHealth } from '../model/pod-health.ts';
-import { toWeightOnlyTraffic } from '../model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../model/traffic.ts';
 import type { CallProblem, CallResult } from '../ports/cluster.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { Workload } from '../ports/workload.ts';
@@ -124,7 +124,7 @@ const readRelatedObjects = async (
   const refs = [
     controller.getTemplateOwner(snapshot),
     ...controller.listReads(snapshot),
-    ...listPodReads(snapshot),
+    ...buildStableAndCanaryPodListRequests(snapshot),
   ].filter(isUncached);
   if (refs.length === 0) {
     const details = await readObjectsIntoCache(
@@ -175,7 +175,7 @@ const getPodListRef = (snapshot: ControllerPoll, version: VersionRole): ListRef 
   );
 };
 
-const listPodReads = (snapshot: ControllerPoll): readonly ListRef[] =>
+const buildStableAndCanaryPodListRequests = (snapshot: ControllerPoll): readonly ListRef[] =>
   VERSION_ROLES.filter((version) => findVersionPodOwner(snapshot, version) !== null).map((version) =>
     getPodListRef(snapshot, version),
   );
@@ -212,9 +212,9 @@ const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): Ver
  * Summarises the stable and canary pods of a Flagger or Argo Rollouts release. The result has no traffic data, because
  * the controller manages the route and this action does not read it.
  */
-export const buildControllerObservation = (snapshot: ControllerPoll): Observation => ({
+export const summariseControllerPods = (snapshot: ControllerPoll): Observation => ({
   at: snapshot.at,
-  asked: toWeightOnlyTraffic(0),
+  asked: buildTrafficSplitFromWeight(0),
   traffic: null,
   trafficProblem: null,
   changedBy: null,
@@ -231,12 +231,12 @@ export const buildControllerObservation = (snapshot: ControllerPoll): Observatio
 });
 
 /** Adapts a `Workload` for metric queries, so that stable and canary refer to the external controller's pods. */
-export const createControllerWorkload = (base: Workload, snapshot: ControllerPoll): Workload => {
+export const createWorkloadFromControllerPods = (base: Workload, snapshot: ControllerPoll): Workload => {
   const stable = listControllerVersionPods(snapshot, 'stable');
   const canary = listControllerVersionPods(snapshot, 'canary');
   return {
     ...base,
-    observe: () => buildControllerObservation(snapshot),
+    observe: () => summariseControllerPods(snapshot),
     listPods: (_seen, _target, version) => listControllerVersionPods(snapshot, version),
     getPodsRef: (_seen, _target, version) => getPodListRef(snapshot, version),
     podsExpression: () => ({ stable: buildRegexFromPodNames(stable), canary: buildRegexFromPodNames(canary) }),

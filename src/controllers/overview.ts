@@ -4,19 +4,24 @@ import type { RolloutEntry } from '../model/outcome.ts';
 import type { Reason } from '../model/reason.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { mapInBatches } from '../util/batches.ts';
-import { createReason } from './adapters/shared.ts';
+import { createOutcomeReason } from './adapters/shared.ts';
 import { type ControllerCommandInput, findActiveControllerRelease, toControllerRolloutEntry } from './commands.ts';
-import { type ControllerPoll, type FollowContext, logFollowMessage, type TrackedRelease } from './context.ts';
+import {
+  type ControllerPoll,
+  type FollowContext,
+  logControllerReleaseMessage,
+  type TrackedRelease,
+} from './context.ts';
 import { getReleaseStatusKey } from './machine/apply-status.ts';
 import { findControllerObjectByName, listControllerObjects, pollController } from './observe.ts';
-import { findHaltReason, toUnfinishedRollout, withPromotionCaveats } from './reconcile.ts';
-import { readReleaseNote } from './release-note.ts';
+import { findHaltReason, toUnfinishedRollout, withWarningsAboutUnverifiedPromotion } from './reconcile.ts';
+import { readControllerReleaseNote } from './release-note.ts';
 import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
 import {
   cleanUpControllerObject,
   handleCommandAnnotation,
-  notifyBeforeLeavingRelease,
-  saveReleaseNote,
+  saveControllerReleaseNote,
+  sendFinalNotificationOfJob,
   sendPendingAbort,
 } from './write.ts';
 
@@ -36,10 +41,11 @@ const sweepFinishedRelease = async (input: FollowContext, release: TrackedReleas
       await cleanUpControllerObject(input, release, true),
       'Finished. A sweep in its own repository reports the result',
     );
-  await notifyBeforeLeavingRelease(input, release);
+  await sendFinalNotificationOfJob(input, release);
   const isReported = await input.reportOtherRelease(release.rollout);
   const shouldRetryReport = !isReported && note.tries + 1 < MAX_REPORT_ATTEMPTS;
-  if (shouldRetryReport) await saveReleaseNote(input, { ...release, note: { ...note, tries: note.tries + 1 } });
+  if (shouldRetryReport)
+    await saveControllerReleaseNote(input, { ...release, note: { ...note, tries: note.tries + 1 } });
   const cleanedRelease = await cleanUpControllerObject(input, release, shouldRetryReport);
 
   let text = isReported ? 'Finished. The result was reported' : 'Finished. The result could not be reported';
@@ -59,11 +65,11 @@ const sweepControllerRelease = async (
 ): Promise<RolloutEntry> => {
   const polledRelease = updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, note));
   if (isControllerReleaseOver(getControllerStatus(polledRelease)))
-    return sweepFinishedRelease(input, withPromotionCaveats(polledRelease));
+    return sweepFinishedRelease(input, withWarningsAboutUnverifiedPromotion(polledRelease));
   const release = await sendPendingAbort(input, await handleCommandAnnotation(input, polledRelease));
   const now = input.clock.now();
   const failure = findHaltReason(release, now - note.startedAt);
-  const continuesReason = createReason(
+  const continuesReason = createOutcomeReason(
     'paused',
     `No job is following the release. ${snapshot.controller.title} continues it`,
   );
@@ -74,12 +80,15 @@ const sweepControllerRelease = async (
   // `sweep` only posts reports for a release that no job is monitoring, because a monitoring job has more complete
   // information.
   if (note.leftAt !== null && belongsToThisRepository(input, note)) {
-    await notifyBeforeLeavingRelease(input, { ...release, rollout });
+    await sendFinalNotificationOfJob(input, { ...release, rollout });
     const statusKey = getReleaseStatusKey(rollout);
     if (statusKey !== note.told) {
       const isReported = await input.reportOtherRelease(rollout);
       if (isReported)
-        await saveReleaseNote(input, { snapshot, note: { ...release.note, told: statusKey, steps: rollout.steps } });
+        await saveControllerReleaseNote(input, {
+          snapshot,
+          note: { ...release.note, told: statusKey, steps: rollout.steps },
+        });
     }
   }
   if (failure === null) return toControllerRolloutEntry(release);
@@ -91,18 +100,18 @@ const inspectOrSweepRelease = async (
   snapshot: ControllerPoll,
 ): Promise<readonly RolloutEntry[]> => {
   const isSweep = input.spec.command === 'sweep';
-  if (isSweep && readReleaseNote(snapshot.object) === null) return [];
+  if (isSweep && readControllerReleaseNote(snapshot.object) === null) return [];
   const pollResponse = await pollController(input, snapshot);
   if (pollResponse.kind === 'missing') return [];
   if (pollResponse.kind !== 'ok')
-    return [buildUnreadableEntry(snapshot.ref.namespace, snapshot.ref.name, pollResponse.message)];
-  const note = readReleaseNote(pollResponse.value.object);
+    return [buildUnreadableRolloutEntry(snapshot.ref.namespace, snapshot.ref.name, pollResponse.message)];
+  const note = readControllerReleaseNote(pollResponse.value.object);
   if (isSweep) return note === null ? [] : [await sweepControllerRelease(input, pollResponse.value, note)];
   const activeRelease = findActiveControllerRelease(input, pollResponse.value);
   return activeRelease === null ? [] : [toControllerRolloutEntry(activeRelease)];
 };
 
-const buildUnreadableEntry = (namespace: string, deployment: string, note: string): RolloutEntry => ({
+const buildUnreadableRolloutEntry = (namespace: string, deployment: string, note: string): RolloutEntry => ({
   namespace,
   deployment,
   note,
@@ -116,14 +125,14 @@ const summarizeRolloutEntries = (isSweep: boolean, entries: readonly RolloutEntr
   const { length } = entries;
   const failedCount = entries.filter(({ failed }) => failed).length;
   if (isSweep && failedCount > 0)
-    return createReason('sweep-failed', `${failedCount} of ${length} rollouts could not be recovered`);
+    return createOutcomeReason('sweep-failed', `${failedCount} of ${length} rollouts could not be recovered`);
   if (length > 1) {
-    if (isSweep) return createReason('swept', `${length} rollouts were checked`);
-    return createReason('listed', `${length} rollouts are in progress`);
+    if (isSweep) return createOutcomeReason('swept', `${length} rollouts were checked`);
+    return createOutcomeReason('listed', `${length} rollouts are in progress`);
   }
   const countText = length === 0 ? 'No rollout' : '1 rollout';
-  if (isSweep) return createReason('swept', `${countText} was checked`);
-  return createReason('listed', `${countText} is in progress`);
+  if (isSweep) return createOutcomeReason('swept', `${countText} was checked`);
+  return createOutcomeReason('listed', `${countText} is in progress`);
 };
 
 /** Extends the result of `status` or `sweep` with the releases that Flagger and Argo Rollouts run. */
@@ -140,7 +149,7 @@ export const withControllerReleases = async (
   const namespace = spec.namespace ?? cluster.defaultNamespace;
   const { snapshots, unread } = await listControllerObjects(input, namespace === '*' ? '' : namespace);
   for (const { controller, problem } of unread)
-    logFollowMessage(
+    logControllerReleaseMessage(
       input,
       `Could not list the releases of ${controller.title}: ${problem.message}`,
       problem.kind === 'forbidden' ? 'info' : 'warning',
@@ -152,7 +161,11 @@ export const withControllerReleases = async (
   }
   if (matchingSnapshots.length === 0) return nativeResult;
   if (outcome.kind === 'rejected')
-    logFollowMessage(input, `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`, 'warning');
+    logControllerReleaseMessage(
+      input,
+      `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`,
+      'warning',
+    );
   const nativeRollouts = outcome.kind === 'accepted' ? outcome.rollouts : [];
   const rollouts = nativeRollouts.filter(({ rollout }) => spec.deployment === null || rollout !== null);
   rollouts.push(

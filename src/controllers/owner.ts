@@ -2,7 +2,7 @@
 
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
-import { hasPosition } from '../findings/position.ts';
+import { hasConfigPosition } from '../findings/position.ts';
 import { createObjectRef, DEPLOYMENT, getCachedObject, SERVICE } from '../kube/objects/objects.ts';
 import { serviceSelectsLabels } from '../kube/objects/selecting.ts';
 import type { ReasonCode } from '../model/reason.ts';
@@ -90,7 +90,7 @@ export const withControllerPermissionHints = async (
 ): Promise<JobResult | null> => {
   if (outcome.kind !== 'rejected' || unread.length === 0) return null;
   const { findings, reason } = outcome;
-  if (!findings.some(hasPosition) && (findings.length === 0 || !CONTROLLER_SYMPTOM_CODES.includes(reason.code)))
+  if (!findings.some(hasConfigPosition) && (findings.length === 0 || !CONTROLLER_SYMPTOM_CODES.includes(reason.code)))
     return null;
   const permissions = unread.flatMap(({ controller }) => controller.permissions);
   const titles = unread.map(({ controller }) => controller.title).join(' or ');

@@ -12,18 +12,18 @@ import { checkPodTemplate } from '../preflight/validate-references.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { parseDeployment, toJson } from '../workloads/deployment/read/shape.ts';
 import { areTemplatesSameVersion } from '../workloads/deployment/read/template.ts';
-import { createReason, getRevisionAnnotation, hasRevisionTemplate } from './adapters/shared.ts';
+import { createOutcomeReason, getRevisionAnnotation, podTemplateMatchesRevision } from './adapters/shared.ts';
 import { type ControllerPoll, createApiCallTimeout } from './context.ts';
 import { findPodTemplateObject, findVersionPodOwner, pollController } from './observe.ts';
 import {
   type ControllerReleaseInput,
-  explainUnreachableUntil,
+  explainUnreachableUntilWeight,
   listControllerPermissions,
   prepareMetricAnalysis,
 } from './prepare.ts';
-import { readReleaseNote } from './release-note.ts';
+import { readControllerReleaseNote } from './release-note.ts';
 import { buildPodTemplatePatch, type ReleaseVersion, resolveReleaseVersion } from './release-version.ts';
-import { buildControllerPlan, createDefaultReleaseNote, readCurrentRevision } from './track.ts';
+import { buildControllerPlan, createControllerReleaseNoteFromCluster, readCurrentRevision } from './track.ts';
 import { listActiveCommands } from './write.ts';
 
 /** A Flagger or Argo Rollouts release that has passed its pre-flight checks. */
@@ -54,7 +54,7 @@ const checkControllerCompatibility = (
 ): readonly Finding[] => {
   const where = formatObjectRef(snapshot.ref);
   const findings: Finding[] = [];
-  const untilProblem = explainUnreachableUntil(snapshot, spec.conduct.until);
+  const untilProblem = explainUnreachableUntilWeight(snapshot, spec.conduct.until);
   if (untilProblem !== null) {
     const advice = 'Use one of those weights, or `promotion`';
     findings.push(createFinding('controller-until-weight', 'until', untilProblem, advice));
@@ -65,12 +65,12 @@ const checkControllerCompatibility = (
     findings.push(createFinding('controller-pods-preset', 'metrics', message, 'Remove `preset: pods`'));
   }
 
-  const previousNote = readReleaseNote(snapshot.object);
+  const previousNote = readControllerReleaseNote(snapshot.object);
   // If this action paused the previous release, that pause is lifted when the new release starts. A pause set by a user
   // or another tool is never lifted, so it blocks the new release.
   const isPausedByAction = previousNote !== null && listActiveCommands(previousNote).includes('pause');
   const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
-  if (isPaused && !isPausedByAction && !hasRevisionTemplate(holder, { images, mark: null })) {
+  if (isPaused && !isPausedByAction && !podTemplateMatchesRevision(holder, { images, mark: null })) {
     const message = `${where} is paused or suspended, so nothing would be released`;
     findings.push(createFinding('controller-paused', where, message, 'Resume it, then re-run the job'));
   }
@@ -90,9 +90,9 @@ const dryRunTemplateWrite = async (
   const { holder, images, owner, template } = version;
   const liveTemplate = parseDeployment(holder).template;
   if (owner !== null) {
-    const isTemplateApplied = hasRevisionTemplate(holder, { images, mark: null });
+    const isTemplateApplied = podTemplateMatchesRevision(holder, { images, mark: null });
     const isAlreadyStable =
-      isTemplateApplied && hasRevisionTemplate(findVersionPodOwner(snapshot, 'stable'), { images, mark: null });
+      isTemplateApplied && podTemplateMatchesRevision(findVersionPodOwner(snapshot, 'stable'), { images, mark: null });
     if (
       !isAlreadyStable ||
       spec.manifest === null ||
@@ -126,7 +126,7 @@ const dryRunTemplateWrite = async (
   };
 };
 
-const explainReadFailure = async (
+const explainControllerReadFailure = async (
   input: ControllerReleaseInput,
   snapshot: ControllerPoll,
   failure: Finding,
@@ -151,7 +151,7 @@ export const runControllerPreflight = async (
   const pollResponse = await pollController(input, initialSnapshot);
   if (pollResponse.kind !== 'ok') {
     const failure = toApiErrorFinding(pollResponse, formatObjectRef(initialSnapshot.ref), cluster.server);
-    return { kind: 'rejected', findings: await explainReadFailure(input, initialSnapshot, failure) };
+    return { kind: 'rejected', findings: await explainControllerReadFailure(input, initialSnapshot, failure) };
   }
 
   const snapshot = pollResponse.value;
@@ -197,7 +197,7 @@ export const runControllerPreflight = async (
   }
 
   const analysis = await prepareMetricAnalysis(input, snapshot, {
-    ...createDefaultReleaseNote(snapshot, spec.deployment),
+    ...createControllerReleaseNoteFromCluster(snapshot, spec.deployment),
     id: input.rolloutId,
     run: input.run,
     revision,
@@ -232,7 +232,7 @@ export const buildControllerPlanOutcome = ({
   } as const;
   return {
     kind: 'planned',
-    reason: createReason('planned', 'The plan was created. Nothing was changed'),
+    reason: createOutcomeReason('planned', 'The plan was created. Nothing was changed'),
     details: {
       plan,
       findings,

@@ -9,7 +9,7 @@ import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
 import { formatWeight } from '../util/format.ts';
 import type { ControllerPoll, FollowContext } from './context.ts';
 import { hasSplitTraffic } from './machine/analysis.ts';
-import { createControllerWorkload, withControllerObjectNames } from './observe.ts';
+import { createWorkloadFromControllerPods, withControllerObjectNames } from './observe.ts';
 import { buildControllerPlan } from './track.ts';
 
 /** The inputs and dependencies for starting and following one release through an external controller. */
@@ -43,7 +43,10 @@ export const listControllerPermissions = (
 };
 
 /** Explains why the `until` weight is never reached in the controller's steps. Returns null if it is. */
-export const explainUnreachableUntil = (snapshot: ControllerPoll, until: Spec['conduct']['until']): string | null => {
+export const explainUnreachableUntilWeight = (
+  snapshot: ControllerPoll,
+  until: Spec['conduct']['until'],
+): string | null => {
   const weights = snapshot.controller.listSteps(snapshot).map(({ weight }) => weight);
   if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
   return `${formatWeight(until.weight)} is not a weight of ${formatObjectRef(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
@@ -102,7 +105,7 @@ export const prepareMetricAnalysis = async (
     ...preset,
     variants: preset.variants.filter(({ requests }) => canQuerySeparateVersions(requests, target)),
   }));
-  const request = { ...input, spec, presets, workload: createControllerWorkload(input.workload, snapshot) };
+  const request = { ...input, spec, presets, workload: createWorkloadFromControllerPods(input.workload, snapshot) };
   const metricsResult = await validateMetrics(
     { ...request, now: input.clock.now(), signal: input.cancelled },
     target,

@@ -7,17 +7,17 @@ import type { Reason } from '../model/reason.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { Until } from '../model/spec.ts';
 import type { CallProblem } from '../ports/cluster.ts';
-import { buildControllerJournalEntries, describeControllerStatus } from '../report/controllers/describe.ts';
+import { buildExternalControllerLogEntries, describeExternalControllerStatus } from '../report/controllers/describe.ts';
 import { describeAllMetrics } from '../rollout/machine/describe-metrics.ts';
 import { recordMetricSamples } from '../rollout/machine/metrics.ts';
 import { readPodDiagnostics } from '../rollout/reconciler/pod-diagnostics.ts';
-import { readPodNotes } from '../rollout/reconciler/pod-notes.ts';
+import { readFailedPodStatesAndLogs } from '../rollout/reconciler/pod-notes.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../rollout/reconciler/progress-log.ts';
 import type { JobResult } from '../rollout/reconciler/run-to-end.ts';
 import { bindMetricQueries } from '../rollout/reconciler/sampling.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
-import { createReason } from './adapters/shared.ts';
+import { createOutcomeReason } from './adapters/shared.ts';
 import {
   type ControllerPoll,
   createCancellableTimeout,
@@ -28,21 +28,21 @@ import {
 import { buildDueSampleRequest, describeUnanalysedMetrics, findAbortReason } from './machine/analysis.ts';
 import { getReleaseStatusKey, updateCurrentStepRecord } from './machine/apply-status.ts';
 import {
-  createControllerWorkload,
+  createWorkloadFromControllerPods,
   listControllerVersionPods,
   markSnapshotStale,
   pollController,
   withControllerObjectNames,
 } from './observe.ts';
-import { readReleaseNote } from './release-note.ts';
+import { readControllerReleaseNote } from './release-note.ts';
 import { getControllerStatus, updateTrackedRelease, withReleaseWarnings } from './track.ts';
 import {
   abortControllerRelease,
   cleanUpControllerObject,
   handleCommandAnnotation,
-  notifyBeforeLeavingRelease,
+  saveControllerReleaseNote,
   saveNotifierState,
-  saveReleaseNote,
+  sendFinalNotificationOfJob,
   sendPendingAbort,
 } from './write.ts';
 
@@ -69,7 +69,7 @@ const STUCK_GRACE_MS: Ms = 15_000;
 /** If only details change, progress reports such as the pull request comment are updated at most this often. */
 const DETAIL_REPORT_INTERVAL_MS: Ms = 60_000;
 
-const CANCELLED_REASON = createReason('cancelled', 'The workflow run was cancelled');
+const CANCELLED_REASON = createOutcomeReason('cancelled', 'The workflow run was cancelled');
 
 /** Samples the metrics that are due, for the pods in `snapshot`. */
 const sampleReleaseMetrics = async (
@@ -87,7 +87,7 @@ const sampleReleaseMetrics = async (
   const during = { rollout, now: queriedAt, isJoined: release.note.revision.wasThere };
   const queries = bindMetricQueries(
     metrics,
-    createControllerWorkload(input.workload, snapshot),
+    createWorkloadFromControllerPods(input.workload, snapshot),
     snapshot.cache,
     target,
     {
@@ -156,19 +156,19 @@ export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason
   const { snapshot, note, rollout } = release;
   const { phase, reason, wait } = getControllerStatus(release);
   if (release.abortDeniedMessage !== undefined)
-    return createReason(
+    return createOutcomeReason(
       'forbidden',
       `The release continues, because the job lacks RBAC permissions to abort it: ${release.abortDeniedMessage}`,
     );
   if (phase === 'stuck' && unchangedMs >= STUCK_GRACE_MS) return reason;
   if (wait !== null || unchangedMs < note.timings.readyMs + 2 * snapshot.controller.paceMs(snapshot)) return null;
   if (phase === 'starting' && rollout.plan.steps.length === 0 && rollout.observation?.canary?.rolledOut === true)
-    return createReason(
+    return createOutcomeReason(
       'engine-failed',
       `${formatObjectRef(snapshot.ref)} has no steps, so ${snapshot.controller.title} does not advance it`,
     );
   if (phase !== 'unnoticed') return null;
-  return createReason(
+  return createOutcomeReason(
     'engine-failed',
     `${snapshot.controller.title} has not detected the new version after ${formatDuration(unchangedMs)}. Check that the controller is running`,
   );
@@ -195,9 +195,9 @@ const explainPollFailure = (
   { kind, message }: CallProblem,
   now: Ms,
 ): Reason | null => {
-  if (kind === 'missing') return createReason('stable-changed', `${formatObjectRef(snapshot.ref)} was deleted`);
+  if (kind === 'missing') return createOutcomeReason('stable-changed', `${formatObjectRef(snapshot.ref)} was deleted`);
   if (now - rollout.lookedAt < MAX_API_OUTAGE_MS) return null;
-  return createReason('cluster-unreachable', `Could not read the status of the release: ${message}`);
+  return createOutcomeReason('cluster-unreachable', `Could not read the status of the release: ${message}`);
 };
 
 /**
@@ -224,8 +224,8 @@ const stopFollowingRelease = async (
   let saveProblem: CallProblem | null = null;
   if (!limits.isGuest) {
     const note = { ...release.note, leftAt: now, steps: release.rollout.steps, told: getReleaseStatusKey(rollout) };
-    saveProblem = await saveReleaseNote(input, { ...release, note });
-    await notifyBeforeLeavingRelease(input, { ...release, rollout });
+    saveProblem = await saveControllerReleaseNote(input, { ...release, note });
+    await sendFinalNotificationOfJob(input, { ...release, rollout });
   }
   const warnings: string[] = [];
   if (saveProblem !== null)
@@ -237,7 +237,7 @@ const stopFollowingRelease = async (
  * Adds warnings to a promoted release if a metric was never analysed, or if an abort came too late. If a failed metric
  * caused that abort, the release is marked as halted instead.
  */
-export const withPromotionCaveats = (release: TrackedRelease): TrackedRelease => {
+export const withWarningsAboutUnverifiedPromotion = (release: TrackedRelease): TrackedRelease => {
   if (release.rollout.phase !== 'promoted') return release;
   const { stop } = release.note;
   if (stop === null) return withReleaseWarnings(release, ...describeUnanalysedMetrics(release.rollout));
@@ -250,7 +250,9 @@ export const withPromotionCaveats = (release: TrackedRelease): TrackedRelease =>
 /** Formats the controller's status, with the action's own metrics while it analyses them. */
 const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
   const metrics = rollout.phase === 'progressing' ? describeAllMetrics(rollout, now) : '';
-  return metrics === '' ? describeControllerStatus(rollout) : `${describeControllerStatus(rollout)}. ${metrics}`;
+  return metrics === ''
+    ? describeExternalControllerStatus(rollout)
+    : `${describeExternalControllerStatus(rollout)}. ${metrics}`;
 };
 
 /**
@@ -263,7 +265,7 @@ const createProgressReporter = ({ log, progress, watch, clock }: FollowContext):
   let lastReport = { turn: '', details: '', at: 0 };
   return (rollout) => {
     const now = clock.now();
-    const entries = [...buildControllerJournalEntries(previousRollout, rollout)];
+    const entries = [...buildExternalControllerLogEntries(previousRollout, rollout)];
     if (entries.length === 0 && lastEntry !== null && now - lastEntry.at >= HEARTBEAT_INTERVAL_MS)
       entries.push({ at: now, group: lastEntry.group, level: 'info', text: formatHeartbeat(rollout, now) });
     for (const entry of entries) log(entry);
@@ -282,13 +284,17 @@ const createProgressReporter = ({ log, progress, watch, clock }: FollowContext):
   };
 };
 
-const readCanaryPodNotes = async (
+const readCanaryPodFailureDetails = async (
   input: FollowContext,
   snapshot: ControllerPoll,
   { phase, reason }: Rollout,
 ): Promise<readonly PodNote[]> => {
   if (phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted) return [];
-  return readPodNotes(input.cluster, listControllerVersionPods(snapshot, 'canary'), AbortSignal.timeout(5_000));
+  return readFailedPodStatesAndLogs(
+    input.cluster,
+    listControllerVersionPods(snapshot, 'canary'),
+    AbortSignal.timeout(5_000),
+  );
 };
 
 /**
@@ -300,7 +306,7 @@ const startPodDiagnostics = (
   rollout: Rollout,
 ): Promise<PodDiagnostics> | null => {
   if (input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)) return null;
-  const workload = createControllerWorkload(input.workload, snapshot);
+  const workload = createWorkloadFromControllerPods(input.workload, snapshot);
   return readPodDiagnostics({ ...input, workload }, rollout, snapshot.cache, createCancellableTimeout(input));
 };
 
@@ -332,7 +338,7 @@ export const followControllerRelease = async (
     reportProgress(rollout);
     return {
       outcome: { kind: 'finished', rollout, ...(diagnostics && { signs: await diagnostics }) },
-      pods: await readCanaryPodNotes(input, lastSnapshotWithPods, rollout),
+      pods: await readCanaryPodFailureDetails(input, lastSnapshotWithPods, rollout),
     };
   };
   for (;;) {
@@ -354,7 +360,7 @@ export const followControllerRelease = async (
         release.rollout.phase === 'rolled-back',
       );
       const keepsNote = limits.isGuest === true && release.note.run.repository !== null;
-      release = await cleanUpControllerObject(input, withPromotionCaveats(release), keepsNote);
+      release = await cleanUpControllerObject(input, withWarningsAboutUnverifiedPromotion(release), keepsNote);
       return finishFollowing(release.rollout);
     }
 
@@ -371,12 +377,15 @@ export const followControllerRelease = async (
     if (failure !== null) return finishFollowing(await stopFollowingRelease(input, release, failure, limits));
     const stopReason = findReasonToStopFollowing(input, release, limits);
     if (stopReason !== null) {
-      const cause = createReason('paused', `${stopReason}. ${release.snapshot.controller.title} continues the release`);
+      const cause = createOutcomeReason(
+        'paused',
+        `${stopReason}. ${release.snapshot.controller.title} continues the release`,
+      );
       return finishFollowing(await stopFollowingRelease(input, release, cause, limits));
     }
 
     reportProgress(release.rollout);
-    if (!limits.isGuest && readReleaseNote(release.snapshot.object)?.id === release.note.id)
+    if (!limits.isGuest && readControllerReleaseNote(release.snapshot.object)?.id === release.note.id)
       await saveNotifierState(input, release);
     await sleepUnlessCancelled(input, getNextPollDelayMs(release, now));
   }

@@ -15,7 +15,7 @@ import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../model/external-not
 import type { RunInfo } from '../model/plan.ts';
 import { planSchema } from '../model/plan.ts';
 import { rolloutSchema } from '../model/rollout.ts';
-import { pickRunAttempt } from '../model/run-order.ts';
+import { pickWorkflowRunAttemptFields } from '../model/run-order.ts';
 import {
   containerImageSchema,
   countSchema,
@@ -50,7 +50,7 @@ const noteSchema = z.object({
  * Parses the annotation in which this action records a release on a Flagger Canary or Argo Rollout. Returns null if it
  * is missing or invalid. It is validated because any user with write access to the object can change it.
  */
-export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
+export const readControllerReleaseNote = (object: KubeObject): ReleaseNote | null => {
   try {
     return noteSchema.parse(JSON.parse(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? ''));
   } catch {
@@ -64,7 +64,7 @@ export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
  */
 const MAX_NOTE_LENGTH = 64 * 1024;
 
-const serializeReleaseNote = (note: ReleaseNote): string => {
+const serializeControllerReleaseNote = (note: ReleaseNote): string => {
   const json = JSON.stringify(note);
   if (json.length <= MAX_NOTE_LENGTH) return json;
   return JSON.stringify({ ...note, steps: note.steps.map((step) => ({ ...step, metrics: [] })) });
@@ -95,18 +95,31 @@ const buildAnnotationPatch = (
  * Builds the patch that records a release in an annotation on the Flagger Canary or Argo Rollout. The patch removes the
  * annotation if `note` is null.
  */
-export const buildReleaseNotePatch = (ref: ObjectRef, object: KubeObject, note: ReleaseNote | null): WriteRequest =>
-  buildAnnotationPatch(ref, object, RELEASE_NOTE_ANNOTATION, note === null ? null : serializeReleaseNote(note));
+export const buildControllerReleaseNotePatch = (
+  ref: ObjectRef,
+  object: KubeObject,
+  note: ReleaseNote | null,
+): WriteRequest =>
+  buildAnnotationPatch(
+    ref,
+    object,
+    RELEASE_NOTE_ANNOTATION,
+    note === null ? null : serializeControllerReleaseNote(note),
+  );
 
 /**
  * Builds the patch that records, in an annotation, the workflow run whose release was promoted. Returns no request if
  * the CI system does not number its runs.
  */
-export const buildLastReleasePatches = (ref: ObjectRef, object: KubeObject, run: RunInfo): readonly WriteRequest[] =>
+export const buildLastPromotedRunAnnotationPatch = (
+  ref: ObjectRef,
+  object: KubeObject,
+  run: RunInfo,
+): readonly WriteRequest[] =>
   run.order === undefined
     ? []
-    : [buildAnnotationPatch(ref, object, LAST_RELEASE_ANNOTATION, JSON.stringify(pickRunAttempt(run)))];
+    : [buildAnnotationPatch(ref, object, LAST_RELEASE_ANNOTATION, JSON.stringify(pickWorkflowRunAttemptFields(run)))];
 
 /** Builds the patch that removes a command annotation, which a user set with kubectl. */
-export const buildCommandRemovalPatch = (ref: ObjectRef, object: KubeObject): WriteRequest =>
+export const buildCommandAnnotationRemovalPatch = (ref: ObjectRef, object: KubeObject): WriteRequest =>
   buildAnnotationPatch(ref, object, COMMAND_ANNOTATION, null);

@@ -1,11 +1,15 @@
 import type { ConfigFinding } from '../findings/position.ts';
 import { listRequestedImages } from '../kube/objects/manifest.ts';
 import { formatObjectRef } from '../kube/objects/objects.ts';
-import { buildInvalidConfigRejection, buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import {
+  buildInvalidConfigRejection,
+  buildRejectedRunOutcome,
+  buildRejectionFromFindings,
+} from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
 import { buildUnchangedOutcome } from '../preflight/unchanged.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
-import { type ControllerPoll, logFollowMessage } from './context.ts';
+import { type ControllerPoll, logControllerReleaseMessage } from './context.ts';
 import { buildControllerPlanOutcome, runControllerPreflight } from './preflight.ts';
 import type { ControllerReleaseInput } from './prepare.ts';
 import { CONTROLLER_POLL_MS, followControllerRelease } from './reconcile.ts';
@@ -25,12 +29,12 @@ const listUnsupportedInputIssues = (
  * may not have noticed a change yet, the checks are repeated after one of its intervals. A change that was just applied
  * only starts a release then, and that release may fail.
  */
-const runPreflightWhenSettled: typeof runControllerPreflight = async (input, initialSnapshot) => {
+const runPreflightAfterControllerCatchesUp: typeof runControllerPreflight = async (input, initialSnapshot) => {
   const preflightResult = await runControllerPreflight(input, initialSnapshot);
   if (preflightResult.kind !== 'unchanged' || input.spec.command === 'plan') return preflightResult;
   const { snapshot } = preflightResult;
   if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return preflightResult;
-  logFollowMessage(
+  logControllerReleaseMessage(
     input,
     `The pod template differs from stable's. Waiting one interval for ${snapshot.controller.title} to start a release`,
   );
@@ -54,16 +58,16 @@ export const runControllerRelease = async (
   if (issues.length > 0) return toJobResult(buildInvalidConfigRejection(issues));
   if (spec.command === 'rollback') {
     const text = `${initialSnapshot.controller.title} manages this workload (${formatObjectRef(initialSnapshot.ref)}). To roll back, use \`command: run\` with the previous image`;
-    return toJobResult(buildRejection('command-refused', text, subject));
+    return toJobResult(buildRejectedRunOutcome('command-refused', text, subject));
   }
-  logFollowMessage(
+  logControllerReleaseMessage(
     input,
     `${initialSnapshot.controller.title} manages ${spec.deployment}, using the steps and analysis of ${formatObjectRef(initialSnapshot.ref)}`,
   );
-  const preflightResult = await runPreflightWhenSettled(input, initialSnapshot);
+  const preflightResult = await runPreflightAfterControllerCatchesUp(input, initialSnapshot);
   if (input.cancelled.aborted)
     return toJobResult(
-      buildRejection('cancelled', 'The workflow run was cancelled before anything was changed', subject),
+      buildRejectedRunOutcome('cancelled', 'The workflow run was cancelled before anything was changed', subject),
     );
   if (preflightResult.kind === 'rejected')
     return toJobResult(buildRejectionFromFindings(preflightResult.findings, subject));

@@ -13,7 +13,7 @@ import {
 import type { Until } from '../model/spec.ts';
 import { checkWorkflowRunOrder } from '../rules/run-order.ts';
 import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
-import { readReleaseNote } from './release-note.ts';
+import { readControllerReleaseNote } from './release-note.ts';
 import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
 
 /**
@@ -21,7 +21,7 @@ import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from
  * Rollout. Returns null if there is no such annotation.
  */
 export const findAnnotatedRelease = (input: FollowContext, snapshot: ControllerPoll): TrackedRelease | null => {
-  const note = readReleaseNote(snapshot.object);
+  const note = readControllerReleaseNote(snapshot.object);
   return note === null ? null : updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, note));
 };
 
@@ -46,7 +46,7 @@ export const checkControllerRunOrder = (input: FollowContext, snapshot: Controll
  * job may control any release.
  */
 export const explainReleaseOfAnotherRun = (input: FollowContext, { snapshot, note }: TrackedRelease): string | null => {
-  const currentNote = readReleaseNote(snapshot.object);
+  const currentNote = readControllerReleaseNote(snapshot.object);
   const advice = 'To control the current release, use its own run, a manual dispatch or a comment';
   if (isCommandForAnotherRollout(input.run, note.run))
     return `this job belongs to ${describeWorkflowRun(input.run)}, and the current release to ${describeWorkflowRun(note.run)}. ${advice}`;
@@ -60,7 +60,7 @@ export const explainReleaseOfAnotherRun = (input: FollowContext, { snapshot, not
 };
 
 /** True if the release of this job's own workflow run was promoted, even if another release is now in progress. */
-export const wasOwnReleasePromoted = (input: FollowContext, snapshot: ControllerPoll): boolean => {
+export const wasReleaseOfThisRunPromoted = (input: FollowContext, snapshot: ControllerPoll): boolean => {
   const annotatedRelease = findAnnotatedRelease(input, snapshot);
   return (
     isSameWorkflowRun(input.run, parseLastReleaseAnnotation(snapshot.object)) ||
@@ -74,7 +74,11 @@ export const wasOwnReleasePromoted = (input: FollowContext, snapshot: Controller
  * Returns true if this job is a re-run, and the release waits for approval at or beyond the job's `until` weight. The
  * first attempt of the `resume` job stopped at that manual gate on purpose, so the re-run must not approve it.
  */
-export const isRerunAtUntilGate = ({ run }: FollowContext, release: TrackedRelease, until: Until | null): boolean => {
+export const isRerunAwaitingApprovalAtUntilWeight = (
+  { run }: FollowContext,
+  release: TrackedRelease,
+  until: Until | null,
+): boolean => {
   const { step, wait } = getControllerStatus(release);
   const weight = release.rollout.plan.steps[step]?.weight ?? -1;
   return isWorkflowRerun(run) && wait === 'approval' && until?.kind === 'weight' && weight >= until.weight;

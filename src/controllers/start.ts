@@ -9,25 +9,30 @@ import { describeManagingTool } from '../kube/objects/owner.ts';
 import { isControllerReleaseInProgress, isControllerReleaseOver, UNNOTICED_STATUS } from '../model/external.ts';
 import {
   type FollowedRevision,
-  isNoteForRevision,
+  isReleaseRecordForRevision,
   pickNotifierState,
   type ReleaseNote,
 } from '../model/external-note.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { getRevisionAnnotation, hasRevisionTemplate, listPodTemplateImages } from './adapters/shared.ts';
-import { type ControllerPoll, logFollowMessage, sleepUnlessCancelled, type TrackedRelease } from './context.ts';
+import { getRevisionAnnotation, listPodTemplateImages, podTemplateMatchesRevision } from './adapters/shared.ts';
+import {
+  type ControllerPoll,
+  logControllerReleaseMessage,
+  sleepUnlessCancelled,
+  type TrackedRelease,
+} from './context.ts';
 import { applyControllerStatus } from './machine/apply-status.ts';
 import { findPodTemplateObject, findVersionPodOwner, markSnapshotStale, pollController } from './observe.ts';
 import type { ControllerPreflight } from './preflight.ts';
 import type { ControllerReleaseInput } from './prepare.ts';
-import { withPromotionCaveats } from './reconcile.ts';
+import { withWarningsAboutUnverifiedPromotion } from './reconcile.ts';
 import {
-  buildCommandRemovalPatch,
-  buildLastReleasePatches,
-  buildReleaseNotePatch,
-  readReleaseNote,
+  buildCommandAnnotationRemovalPatch,
+  buildControllerReleaseNotePatch,
+  buildLastPromotedRunAnnotationPatch,
+  readControllerReleaseNote,
 } from './release-note.ts';
 import { buildPodTemplatePatch, resolveReleaseVersion } from './release-version.ts';
 import { checkControllerRunOrder, findAnnotatedRelease, isTrackedReleasePromoted } from './run-order.ts';
@@ -51,7 +56,8 @@ const describeStartBlocker = (
 ): string | null => {
   const { controller } = snapshot;
   if (version.owner !== null) {
-    if (hasRevisionTemplate(findPodTemplateObject(snapshot), { images: version.images, mark: null })) return null;
+    if (podTemplateMatchesRevision(findPodTemplateObject(snapshot), { images: version.images, mark: null }))
+      return null;
     return `${describeManagingTool(version.owner)} to sync the image to ${formatObjectRef(controller.getTemplateOwner(snapshot))}`;
   }
   const isBusy =
@@ -93,7 +99,7 @@ const waitUntilReleaseCanStart = async (
     const message = `Waiting for ${blocker}`;
     if (message !== lastMessage) {
       lastMessage = message;
-      logFollowMessage(input, message);
+      logControllerReleaseMessage(input, message);
       const waitingState = { standing: { ...UNNOTICED_STATUS, doing: message }, commands: [] };
       const { rollout } = restoreTrackedRelease(input, before, note);
       input.progress(applyControllerStatus(rollout, waitingState, note, input.clock.now()));
@@ -122,9 +128,9 @@ const chooseRevisionToFollow = (
 
   const currentRevision = { ...readCurrentRevision(snapshot), images };
   const isBusy = isControllerReleaseInProgress(controller.read(snapshot, readCurrentRevision(snapshot)));
-  const isStopped = (readReleaseNote(snapshot.object)?.stop ?? null) !== null;
+  const isStopped = (readControllerReleaseNote(snapshot.object)?.stop ?? null) !== null;
   const isTemplateCurrent =
-    preflight.isTemplateApplied && hasRevisionTemplate(findPodTemplateObject(snapshot), currentRevision);
+    preflight.isTemplateApplied && podTemplateMatchesRevision(findPodTemplateObject(snapshot), currentRevision);
   if (isTemplateCurrent && isBusy && !isStopped) return { revision: currentRevision, shouldWrite: false };
 
   const stable = findVersionPodOwner(snapshot, 'stable');
@@ -132,7 +138,7 @@ const chooseRevisionToFollow = (
   // template is then identical to stable's, so the controller needs no canary analysis.
   const isReturnToStable =
     input.spec.manifest === null &&
-    hasRevisionTemplate(stable, { images, mark: null }) &&
+    podTemplateMatchesRevision(stable, { images, mark: null }) &&
     (controller.returnsToStable || !isBusy);
   // The pod template already equals stable's, so nothing is written. The job only reports the result that Flagger or
   // Argo Rollouts has for the current configuration.
@@ -157,7 +163,7 @@ const reportPreviousRelease = async (
     .map((snapshot) => updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, previousNote)))
     .find((release) => isControllerReleaseOver(getControllerStatus(release)));
   if (finishedRelease === undefined) return;
-  const { rollout } = withPromotionCaveats(finishedRelease);
+  const { rollout } = withWarningsAboutUnverifiedPromotion(finishedRelease);
   void input.notifier?.reportAndFlush(rollout);
   await input.reportOtherRelease(rollout);
 };
@@ -170,7 +176,7 @@ const writePodTemplate = async (
   const templateObject = findPodTemplateObject(snapshot);
   const where = formatObjectRef(snapshot.controller.getTemplateOwner(snapshot));
   if (templateObject === null) return createFinding('controller-target-missing', where, `${where} was deleted`);
-  const previousNote = readReleaseNote(snapshot.object);
+  const previousNote = readControllerReleaseNote(snapshot.object);
   // A `promote` command from the previous release is undone first, so that this release does not skip its analysis.
   const requests: WriteRequest[] = [];
   if (previousNote !== null && listActiveCommands(previousNote).includes('promote'))
@@ -182,7 +188,7 @@ const writePodTemplate = async (
   // The write of the pod template may have succeeded even though its response was lost, so the template is read again
   // before an error is reported.
   const repoll = await pollController(input, markSnapshotStale(snapshot));
-  if (repoll.kind === 'ok' && hasRevisionTemplate(findPodTemplateObject(repoll.value), revision)) return null;
+  if (repoll.kind === 'ok' && podTemplateMatchesRevision(findPodTemplateObject(repoll.value), revision)) return null;
   return toApiErrorFinding(writeProblem, where, input.cluster.server);
 };
 
@@ -190,7 +196,7 @@ const writePodTemplate = async (
  * Writes this release's annotation, and removes the commands that the previous release left on the object. Returns any
  * failure as a warning.
  */
-const replaceReleaseNote = async (
+const replaceControllerReleaseNote = async (
   input: ControllerReleaseInput,
   snapshot: ControllerPoll,
   note: ReleaseNote,
@@ -202,10 +208,10 @@ const replaceReleaseNote = async (
     const requests: WriteRequest[] = [];
     if (previousNote !== null) requests.push(...buildUndoCommandRequests(freshSnapshot, previousNote));
     if (previousRelease !== null && isTrackedReleasePromoted(previousRelease))
-      requests.push(...buildLastReleasePatches(ref, object, previousRelease.note.run));
-    requests.push(buildReleaseNotePatch(ref, object, note));
+      requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, previousRelease.note.run));
+    requests.push(buildControllerReleaseNotePatch(ref, object, note));
     if (readCommandAnnotation(object) !== null && !note.revision.wasThere)
-      requests.push(buildCommandRemovalPatch(ref, object));
+      requests.push(buildCommandAnnotationRemovalPatch(ref, object));
     return requests;
   });
   if (writeProblem === null) return [];
@@ -226,9 +232,9 @@ export const startOrJoinRelease = async (
   if (orderProblem?.severity === 'error') return problem(orderProblem);
 
   const { revision, shouldWrite } = chooseRevisionToFollow(input, preflight, waitResult.value);
-  const existingNote = readReleaseNote(snapshot.object);
+  const existingNote = readControllerReleaseNote(snapshot.object);
   const joinedNote =
-    existingNote !== null && !shouldWrite && revision.wasThere && isNoteForRevision(existingNote, revision)
+    existingNote !== null && !shouldWrite && revision.wasThere && isReleaseRecordForRevision(existingNote, revision)
       ? existingNote
       : null;
   const previousNote = joinedNote === null ? existingNote : null;
@@ -252,7 +258,7 @@ export const startOrJoinRelease = async (
     const writeProblem = await writePodTemplate(input, snapshot, revision);
     if (writeProblem !== null) return problem(writeProblem);
   }
-  logFollowMessage(
+  logControllerReleaseMessage(
     input,
     `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
   );
@@ -260,7 +266,9 @@ export const startOrJoinRelease = async (
   // `/canary` comments on a pull request must find the release, or when an earlier release's annotation must be
   // replaced.
   const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
-  const annotationWarnings = shouldAnnotate ? await replaceReleaseNote(input, snapshot, note, previousNote) : [];
+  const annotationWarnings = shouldAnnotate
+    ? await replaceControllerReleaseNote(input, snapshot, note, previousNote)
+    : [];
   if (previousNote !== null) {
     const repoll = await pollController(input, markSnapshotStale(snapshot));
     const snapshots = [before];

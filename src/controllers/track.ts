@@ -5,7 +5,7 @@ import { type CommandName, ROLLOUT_COMMANDS } from '../model/command.ts';
 import { type ExternalReleaseStatus, isControllerReleaseOver, UNNOTICED_STATUS } from '../model/external.ts';
 import {
   type FollowedRevision,
-  isNoteForRevision,
+  isReleaseRecordForRevision,
   pickNotifierState,
   type ReleaseNote,
   withMergedCommands,
@@ -17,11 +17,11 @@ import { recordObservedPods } from '../rollout/machine/pods.ts';
 import { createStageState } from '../rollout/machine/stage.ts';
 import { createInitialRollout } from '../rollout/machine/start.ts';
 import { type Ms, problem, type Result } from '../util/units.ts';
-import { getRevisionAnnotation, hasRevisionTemplate, listPodTemplateImages } from './adapters/shared.ts';
+import { getRevisionAnnotation, listPodTemplateImages, podTemplateMatchesRevision } from './adapters/shared.ts';
 import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
 import { applyControllerStatus } from './machine/apply-status.ts';
-import { buildControllerObservation, findPodTemplateObject, findVersionPodOwner } from './observe.ts';
-import { readReleaseNote } from './release-note.ts';
+import { findPodTemplateObject, findVersionPodOwner, summariseControllerPods } from './observe.ts';
+import { readControllerReleaseNote } from './release-note.ts';
 
 /** Returns the revision that the pod template currently has. */
 export const readCurrentRevision = (snapshot: ControllerPoll): FollowedRevision => ({
@@ -53,7 +53,7 @@ const UNKNOWN_RUN: RunInfo = { id: '', url: null, commit: null, repository: null
  * Creates the record of a Flagger or Argo Rollouts release from the cluster's current state, with no workflow run and
  * no metrics.
  */
-export const createDefaultReleaseNote = (snapshot: ControllerPoll, deployment: string): ReleaseNote => ({
+export const createControllerReleaseNoteFromCluster = (snapshot: ControllerPoll, deployment: string): ReleaseNote => ({
   ...NO_ANALYSIS_SETTINGS,
   id: snapshot.ref.name,
   deployment,
@@ -123,7 +123,7 @@ const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: R
   const reportedStatus = snapshot.controller.read(snapshot, revision);
   const revisionByImages = { ...revision, mark: null, wasThere: true };
   const isAnnotationMissing = [findPodTemplateObject(snapshot), findVersionPodOwner(snapshot, 'stable')].some(
-    (object) => getRevisionAnnotation(object) === null && hasRevisionTemplate(object, revisionByImages),
+    (object) => getRevisionAnnotation(object) === null && podTemplateMatchesRevision(object, revisionByImages),
   );
   const hasNewImage = revision.images.some(
     ({ container, image }) =>
@@ -156,10 +156,10 @@ export const updateTrackedRelease = (
   previous: TrackedRelease,
   snapshot: ControllerPoll = previous.snapshot,
 ): TrackedRelease => {
-  const savedNote = readReleaseNote(snapshot.object);
-  const isNoteForThisRelease = savedNote !== null && isNoteForRevision(savedNote, previous.note.revision);
+  const savedNote = readControllerReleaseNote(snapshot.object);
+  const isNoteForThisRelease = savedNote !== null && isReleaseRecordForRevision(savedNote, previous.note.revision);
   const note = isNoteForThisRelease ? withMergedCommands(previous.note, savedNote) : previous.note;
-  const observation = buildControllerObservation(snapshot);
+  const observation = summariseControllerPods(snapshot);
   const reportedStatus = readReleaseStatus(snapshot, note);
   const podProblem =
     reportedStatus.phase === 'unnoticed' || isControllerReleaseOver(reportedStatus)

@@ -1,16 +1,21 @@
 import { readCommandAnnotation } from '../kube/objects/command-annotation.ts';
 import { formatObjectRef, type WriteRequest } from '../kube/objects/objects.ts';
 import type { CommandName, RecordedCommand, RolloutCommand } from '../model/command.ts';
-import { isNoteForRevision, pickNotifierState, type ReleaseNote, withMergedCommands } from '../model/external-note.ts';
+import {
+  isReleaseRecordForRevision,
+  pickNotifierState,
+  type ReleaseNote,
+  withMergedCommands,
+} from '../model/external-note.ts';
 import type { Reason } from '../model/reason.ts';
 import type { CallProblem } from '../ports/cluster.ts';
 import { toCanonicalJson } from '../util/shape.ts';
 import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
 import {
-  buildCommandRemovalPatch,
-  buildLastReleasePatches,
-  buildReleaseNotePatch,
-  readReleaseNote,
+  buildCommandAnnotationRemovalPatch,
+  buildControllerReleaseNotePatch,
+  buildLastPromotedRunAnnotationPatch,
+  readControllerReleaseNote,
 } from './release-note.ts';
 import { isTrackedReleasePromoted } from './run-order.ts';
 import {
@@ -46,7 +51,7 @@ export const updateControllerObject = async (
   for (let attempt = 1; ; attempt += 1) {
     const response = await input.cluster.read(snapshot.ref, createApiCallTimeout());
     if (response.kind !== 'ok') return response;
-    const requests = buildRequests({ ...snapshot, object: response.value }, readReleaseNote(response.value));
+    const requests = buildRequests({ ...snapshot, object: response.value }, readControllerReleaseNote(response.value));
     const writeProblem = await sendRequestsInOrder(input, requests);
     if (writeProblem === null || writeProblem.kind === 'forbidden' || attempt === MAX_WRITE_ATTEMPTS)
       return writeProblem;
@@ -57,19 +62,21 @@ export const updateControllerObject = async (
  * Saves a release in an annotation on the Flagger Canary or Argo Rollout. The annotation of a later release is never
  * overwritten.
  */
-export const saveReleaseNote = (
+export const saveControllerReleaseNote = (
   input: FollowContext,
   { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
 ): Promise<CallProblem | null> =>
   updateControllerObject(input, snapshot, ({ ref, object }, savedNote) => {
-    if (savedNote !== null && isNoteForRevision(savedNote, note.revision))
+    if (savedNote !== null && isReleaseRecordForRevision(savedNote, note.revision))
       return [
-        buildReleaseNotePatch(ref, object, {
+        buildControllerReleaseNotePatch(ref, object, {
           ...withMergedCommands(note, savedNote),
           ...pickNotifierState(savedNote),
         }),
       ];
-    return savedNote !== null && savedNote.startedAt > note.startedAt ? [] : [buildReleaseNotePatch(ref, object, note)];
+    return savedNote !== null && savedNote.startedAt > note.startedAt
+      ? []
+      : [buildControllerReleaseNotePatch(ref, object, note)];
   });
 
 /**
@@ -94,11 +101,12 @@ export const cleanUpControllerObject = async (
   keepsNote = false,
 ): Promise<TrackedRelease> => {
   const writeProblem = await updateControllerObject(input, release.snapshot, (freshSnapshot, savedNote) => {
-    if (savedNote === null || !isNoteForRevision(savedNote, release.note.revision)) return [];
+    if (savedNote === null || !isReleaseRecordForRevision(savedNote, release.note.revision)) return [];
     const { ref, object } = freshSnapshot;
     const requests = [...buildUndoCommandRequests(freshSnapshot, savedNote)];
-    if (isTrackedReleasePromoted(release)) requests.push(...buildLastReleasePatches(ref, object, savedNote.run));
-    if (!keepsNote) requests.push(buildReleaseNotePatch(ref, object, null));
+    if (isTrackedReleasePromoted(release))
+      requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, savedNote.run));
+    if (!keepsNote) requests.push(buildControllerReleaseNotePatch(ref, object, null));
     return requests;
   });
   if (writeProblem === null) return release;
@@ -134,7 +142,7 @@ export const abortControllerRelease = async (
     input,
     updateTrackedRelease(input, { ...release, note: withMergedCommands(release.note, { asked: [], stop: reason }) }),
   );
-  await saveReleaseNote(input, updatedRelease);
+  await saveControllerReleaseNote(input, updatedRelease);
   return updatedRelease;
 };
 
@@ -170,11 +178,11 @@ export const executeControllerCommand = async (
   if (!requests.ok) return recordCommand(requests.problem);
   // The command is recorded in the release's annotation before it is carried out. That record is needed to undo the
   // command's spec changes when the release ends.
-  let writeProblem = await saveReleaseNote(input, recordCommand(null));
+  let writeProblem = await saveControllerReleaseNote(input, recordCommand(null));
   if (name === 'abort') return sendPendingAbort(input, recordCommand(null));
   if (writeProblem === null) writeProblem = await sendRequestsInOrder(input, requests.value);
   if (writeProblem === null) return recordCommand(null);
-  await saveReleaseNote(input, recordCommand(writeProblem.message));
+  await saveControllerReleaseNote(input, recordCommand(writeProblem.message));
   return recordCommand(writeProblem.message);
 };
 
@@ -189,7 +197,7 @@ export const handleCommandAnnotation = async (
   const { ref, object } = release.snapshot;
   const command = readCommandAnnotation(object);
   if (command === null || getControllerStatus(release).phase === 'unnoticed') return release;
-  const removalProblem = await sendRequestsInOrder(input, [buildCommandRemovalPatch(ref, object)]);
+  const removalProblem = await sendRequestsInOrder(input, [buildCommandAnnotationRemovalPatch(ref, object)]);
   if (removalProblem !== null) return release;
   return executeControllerCommand(input, release, command);
 };
@@ -200,10 +208,11 @@ export const saveNotifierState = async (
   { snapshot, note, rollout }: TrackedRelease,
 ): Promise<void> => {
   const memos = input.notifier?.memos(rollout) ?? {};
-  const isAlreadySaved = toCanonicalJson(readReleaseNote(snapshot.object)?.memos ?? {}) === toCanonicalJson(memos);
+  const isAlreadySaved =
+    toCanonicalJson(readControllerReleaseNote(snapshot.object)?.memos ?? {}) === toCanonicalJson(memos);
   if (isAlreadySaved || Object.keys(memos).length === 0) return;
   await updateControllerObject(input, snapshot, ({ ref, object }, savedNote) =>
-    savedNote?.id === note.id ? [buildReleaseNotePatch(ref, object, { ...savedNote, memos })] : [],
+    savedNote?.id === note.id ? [buildControllerReleaseNotePatch(ref, object, { ...savedNote, memos })] : [],
   );
 };
 
@@ -211,7 +220,7 @@ export const saveNotifierState = async (
  * Sends a notification with the release's current state before this job stops monitoring it. The notification is
  * recorded, so that the next job does not send it again.
  */
-export const notifyBeforeLeavingRelease = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
+export const sendFinalNotificationOfJob = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
   await input.notifier?.reportAndFlush(release.rollout);
   await saveNotifierState(input, release);
 };

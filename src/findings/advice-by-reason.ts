@@ -1,6 +1,6 @@
 import type { Reason, ReasonCode } from '../model/reason.ts';
 import type { PresetFailureCause } from '../model/signals.ts';
-import { type AdviceParts, splitAdvice } from '../util/advice.ts';
+import { type AdviceParts, splitAdviceIntoTextAndSnippet } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 
 /**
@@ -125,7 +125,7 @@ export const getFindingAdvice = ({
   code,
   advice,
 }: Pick<Finding, 'severity' | 'code' | 'advice'>): AdviceParts => {
-  const findingAdvice = splitAdvice(advice ?? '');
+  const findingAdvice = splitAdviceIntoTextAndSnippet(advice ?? '');
   const hasAdvice = findingAdvice.text !== '' || findingAdvice.toPaste !== '';
   return hasAdvice || severity !== 'error' ? findingAdvice : { text: getNextStepForReason(code) ?? '', toPaste: '' };
 };

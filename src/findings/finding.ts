@@ -1,5 +1,5 @@
 import type { ReasonCode } from '../model/reason.ts';
-import { splitAdvice } from '../util/advice.ts';
+import { splitAdviceIntoTextAndSnippet } from '../util/advice.ts';
 import { RULE_CATALOG, type RuleId } from './catalog/index.ts';
 import type { FindingDefinition, Severity } from './catalog/rule.ts';
 
@@ -93,7 +93,7 @@ export const formatFindingLine = ({ message, rule }: Pick<Finding, 'message' | '
  * follows on its own lines.
  */
 export const formatWarningText = (warning: Finding): string => {
-  const { text, toPaste } = splitAdvice(warning.advice ?? '');
+  const { text, toPaste } = splitAdviceIntoTextAndSnippet(warning.advice ?? '');
   return `${formatFindingLine(warning, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
 };
 
@@ -102,6 +102,6 @@ export const formatWarningText = (warning: Finding): string => {
  * shown only in the `plan` report.
  */
 export const formatNoteLine = (note: Finding): string => {
-  const { text, toPaste } = splitAdvice(note.advice ?? '');
+  const { text, toPaste } = splitAdviceIntoTextAndSnippet(note.advice ?? '');
   return text === '' || toPaste !== '' ? note.message : formatFindingLine(note, text);
 };

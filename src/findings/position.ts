@@ -4,22 +4,22 @@ import { createFinding, type Finding, type Position, withRuleId } from './findin
 
 export type ConfigFinding = Finding & { readonly rule: RuleId; readonly at: Position };
 
-export const hasPosition = (candidate: Finding): candidate is ConfigFinding => candidate.at !== undefined;
+export const hasConfigPosition = (candidate: Finding): candidate is ConfigFinding => candidate.at !== undefined;
 
 /** Formats a position as `.github/canary.yml:14:9`, or as just the input's name if it has no line. */
-export const formatPosition = ({ file, line, column }: Position): string => {
+export const formatConfigPosition = ({ file, line, column }: Position): string => {
   if (line === null) return file;
   return column === null ? `${file}:${line}` : `${file}:${line}:${column}`;
 };
 
 export const createConfigFinding = (rule: RuleId, at: Position, message: string): ConfigFinding => ({
-  ...createFinding(rule, formatPosition(at), message),
+  ...createFinding(rule, formatConfigPosition(at), message),
   rule,
   at,
 });
 
 /** Returns a position without line or column, for a finding about a whole input or a missing input. */
-export const getInputPosition = (name: string): Position => ({ file: name, line: null, column: null, path: '' });
+export const buildWholeInputPosition = (name: string): Position => ({ file: name, line: null, column: null, path: '' });
 
 /** Downgrades an error finding to a warning. Returns a warning or note unchanged. */
 export const downgradeToWarning = (finding: Finding): Finding =>
@@ -34,4 +34,7 @@ const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
  * The caller must escape a leading `::` in the path or input name, because it would start a workflow command.
  */
 export const formatFindingWithPosition = ({ at, message, rule }: Finding): string =>
-  withRuleId(at === undefined ? message : `${formatPosition(at)}: ${message}`.replace(CONTROL_CHARACTERS, ' '), rule);
+  withRuleId(
+    at === undefined ? message : `${formatConfigPosition(at)}: ${message}`.replace(CONTROL_CHARACTERS, ' '),
+    rule,
+  );

@@ -61,7 +61,7 @@ export const authorizeCommandActor = async (
   if (context.event === 'issue_comment') {
     const verification = await verifyCommentCommand(context, github, command);
     if (!verification.ok) return verification;
-    if (command === 'rollback') return problem(buildManualRollbackReason(context));
+    if (command === 'rollback') return problem(buildRollbackCommentRefusal(context));
     return ok({ by: verification.value.by, comment: verification.value });
   }
   if (context.event !== '' && !COMMAND_EVENTS.has(context.event)) {
@@ -74,7 +74,7 @@ export const authorizeCommandActor = async (
     cause.kind === 'writer' || UNRESTRICTED_COMMANDS.has(command) || isAbortByGitHubApp(context, command);
   const denialReason = needsNoPermissionCheck ? null : await checkSenderWriteAccess(context, github, cause);
   if (denialReason !== null)
-    return problem(buildUntrustedEventReason(`${denialReason}. ${suggestOtherTriggers(command)}`));
+    return problem(buildUntrustedEventReason(`${denialReason}. ${suggestTrustedWorkflowTriggers(command)}`));
   return ok({ by: getTriggeringActor(context), comment: null });
 };
 
@@ -91,7 +91,7 @@ const isAbortByGitHubApp = ({ event, cause }: RunContext, command: string): bool
   cause.person.type === 'Bot' &&
   (event.startsWith('pull_request') || cause.isLongChain);
 
-const suggestOtherTriggers = (command: string): string =>
+const suggestTrustedWorkflowTriggers = (command: string): string =>
   `Run the workflow manually${command === 'rollback' ? '' : `, or comment \`/canary ${command}\` on the pull request`}`;
 
 const FORK_REJECTION_TEXT = 'the event comes from a fork, and pull requests from forks cannot control a release';
@@ -170,7 +170,7 @@ const checkSenderWriteAccess = async (
   return denialReason === null ? null : `${explanation}, and ${denialReason}`;
 };
 
-const buildManualRollbackReason = ({ workflowUrl }: RunContext): Reason => ({
+const buildRollbackCommentRefusal = ({ workflowUrl }: RunContext): Reason => ({
   code: 'command-refused',
   text: `a comment cannot roll back a finished rollout. Run the rollback workflow manually${workflowUrl === null ? '' : `: ${workflowUrl}`}`,
   metric: null,

@@ -194,7 +194,7 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
   );
   let lastRateLimitResponse: RateLimitResponse = { status: null, message: 'no requests remain' };
   const sendOnce = async (route: string, parameters: Params): Promise<Attempt> => {
-    if (limit.retryAt() !== null) return buildRateLimitedAttempt(limit, lastRateLimitResponse);
+    if (limit.retryAt() !== null) return buildRateLimitedRequestResult(limit, lastRateLimitResponse);
     try {
       const { data, headers } = await send(route, parameters);
       limit.observe(headers, false);
@@ -263,7 +263,7 @@ interface FailureContext {
 
 type RateLimitResponse = Pick<GitHubProblem, 'status' | 'message'>;
 
-const buildRateLimitedAttempt = (limit: RateLimit, response: RateLimitResponse): Attempt => {
+const buildRateLimitedRequestResult = (limit: RateLimit, response: RateLimitResponse): Attempt => {
   const retryAt = limit.retryAt() ?? Date.now();
   return {
     result: problem({ ...response, kind: 'rate-limited', retryAt }),
@@ -283,7 +283,7 @@ const classifyRequestError = (error: unknown, { retryMs, redact, limit }: Failur
   const message = toSafeSingleLine(redact(responseMessage), 200);
   const isLimited = isRateLimited(status, headers, responseMessage);
   limit.observe(headers, isLimited);
-  if (isLimited) return buildRateLimitedAttempt(limit, { status, message });
+  if (isLimited) return buildRateLimitedRequestResult(limit, { status, message });
   return {
     result: problem({ kind: classifyHttpStatus(status), status, message }),
     retryMs: status >= 500 ? retryMs : null,

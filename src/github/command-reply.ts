@@ -47,7 +47,7 @@ type Reaction = 'eyes' | '+1' | '-1' | 'rocket' | 'confused';
 const NO_OP_THREAD: CommandThread = { acknowledge: () => {}, conclude: () => Promise.resolve() };
 
 /** Replies are posted only if a person's comment triggered the run. A reply to a bot could start a loop of replies. */
-export const openCommandThread = ({
+export const createCommentCommandResponder = ({
   client,
   context,
   command,

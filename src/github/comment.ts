@@ -21,7 +21,7 @@ import {
   type CommentSignature,
   createCommentSignature,
   findOtherClusterComment,
-  formatSignatureLines,
+  formatCommentSignatureLines,
   parseCommentSignature,
   selectCommentToEdit,
 } from './signature.ts';
@@ -219,16 +219,17 @@ const createCommentLocator = ({ client, context, clusterMark }: CommentReporterO
     const { cluster, ...unnamedTarget } = target;
     const listResult = cluster === undefined ? null : await findComments(place, buildCommentMarker(unnamedTarget));
     if (listResult?.ok !== true || listResult.value.length === 0) return [];
-    const ownSignature = await buildRunSignature(clusterMark, target, context);
+    const ownSignature = await buildCommentSignatureForRun(clusterMark, target, context);
     return listResult.value.filter(({ signature }) => signature === null || signature.cluster === ownSignature.cluster);
   };
   let lookupCount = 0;
   let other: ExistingComment | null = null;
   return async (place, update, lastComment) => {
     const { target, isOnlyIfNew, isRejection, isLast } = update;
-    const ownSignature = target.cluster === undefined ? await buildRunSignature(clusterMark, target, context) : null;
+    const ownSignature =
+      target.cluster === undefined ? await buildCommentSignatureForRun(clusterMark, target, context) : null;
     const isClusterIdentified = ownSignature !== null && ownSignature.cluster !== null;
-    const signature = ownSignature === null ? [] : formatSignatureLines(ownSignature);
+    const signature = ownSignature === null ? [] : formatCommentSignatureLines(ownSignature);
     const reuseComment = (comment: ExistingComment): CommentLocation => ({
       existing: comment,
       other,
@@ -254,7 +255,7 @@ const createCommentLocator = ({ client, context, clusterMark }: CommentReporterO
   };
 };
 
-const buildRunSignature = async (
+const buildCommentSignatureForRun = async (
   clusterMark: CommentReporterOptions['clusterMark'],
   { namespace }: ReportTarget,
   context: RunContext,
@@ -373,7 +374,10 @@ const findPullRequestNumber = async (
  * Adds the pull request that contains the run's commit to the context. `/canary` comments on that pull request can then
  * control the rollout. If the lookup fails, the pull request stays unknown, and comments cannot control the rollout.
  */
-export const withPullRequest = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
+export const withPullRequestOfCommit = async (
+  client: GitHubClient | null,
+  context: RunContext,
+): Promise<RunContext> => {
   if (client === null || context.pullRequest !== null) return context;
   const pullRequest = await findPullRequestNumber(client, context);
   return pullRequest.ok ? { ...context, pullRequest: pullRequest.value } : context;

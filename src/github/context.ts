@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
 import type { RunInfo } from '../model/plan.ts';
-import { pickRunAttempt, type RunAttempt, type RunOrder } from '../model/run-order.ts';
+import { pickWorkflowRunAttemptFields, type RunAttempt, type RunOrder } from '../model/run-order.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { getActionSourceUrl } from '../report/docs-links.ts';
 import type { GitHubClient } from './client.ts';
@@ -60,7 +60,7 @@ export const readRunContext = (environment: EnvironmentVariables): RunContext =>
     isPrivate: getJsonBoolean(payload, 'repository', 'private'),
     runId: environment['GITHUB_RUN_ID'] ?? '',
     runUrl: buildRunUrl(environment),
-    ...readRunAttempt(environment, payload),
+    ...readWorkflowRunAttempt(environment, payload),
     actor: emptyToNull(environment['GITHUB_ACTOR']),
     triggeringActor: emptyToNull(environment['GITHUB_TRIGGERING_ACTOR']),
     workflowUrl: buildWorkflowUrl(environment),
@@ -75,14 +75,14 @@ export const readRunContext = (environment: EnvironmentVariables): RunContext =>
 };
 
 /** Selects the details of the workflow run that are saved in the rollout's plan. */
-export const toPlanRun = (context: RunContext): RunInfo => ({
+export const toSavedWorkflowRunInfo = (context: RunContext): RunInfo => ({
   id: context.runId,
   url: context.runUrl,
   commit: context.sha,
   repository: context.repository === null ? null : `${context.repository.owner}/${context.repository.name}`,
   actor: context.actor,
   pullRequest: context.pullRequest,
-  ...pickRunAttempt(context),
+  ...pickWorkflowRunAttemptFields(context),
 });
 
 const emptyToNull = (text: string | undefined): string | null => (text === undefined || text === '' ? null : text);
@@ -202,7 +202,7 @@ const describeRunTrigger = (environment: EnvironmentVariables, payload: unknown)
     : event;
 };
 
-const readCurrentRunOrder = (environment: EnvironmentVariables, payload: unknown): RunOrder | null => {
+const readCurrentWorkflowRunNumber = (environment: EnvironmentVariables, payload: unknown): RunOrder | null => {
   const number = parsePositiveInteger(environment['GITHUB_RUN_NUMBER']);
   const workflowName = `${environment['GITHUB_REPOSITORY'] ?? ''}/${environment['GITHUB_WORKFLOW'] ?? ''}`;
   const workflow = environment['GITHUB_WORKFLOW_REF']?.replace(/@refs\/.*$/, '') || workflowName;
@@ -213,7 +213,7 @@ const readCurrentRunOrder = (environment: EnvironmentVariables, payload: unknown
  * Reads the workflow and number of the run that triggered a `workflow_run` event. The event does not show whether
  * `head_branch` is a branch or a tag.
  */
-const readUpstreamRunOrder = (environment: EnvironmentVariables, run: unknown): RunOrder | null => {
+const readUpstreamWorkflowRunNumber = (environment: EnvironmentVariables, run: unknown): RunOrder | null => {
   const [path, number, event] = [
     getJsonString(run, 'path'),
     getJsonNumber(run, 'run_number'),
@@ -228,9 +228,10 @@ const readUpstreamRunOrder = (environment: EnvironmentVariables, run: unknown): 
  * Reads the workflow run's number, attempt and step. Returns an empty object if the runner does not provide a run
  * number.
  */
-export const readRunAttempt = (environment: EnvironmentVariables, payload: unknown): RunAttempt => {
+export const readWorkflowRunAttempt = (environment: EnvironmentVariables, payload: unknown): RunAttempt => {
   const upstream = getJsonField(payload, 'workflow_run');
-  const order = readUpstreamRunOrder(environment, upstream) ?? readCurrentRunOrder(environment, payload);
+  const order =
+    readUpstreamWorkflowRunNumber(environment, upstream) ?? readCurrentWorkflowRunNumber(environment, payload);
   if (order === null) return {};
   // With a `workflow_run` trigger, re-running the upstream workflow starts this workflow again. Both kinds of re-run
   // are deliberate, so both count towards the attempt number.

@@ -49,7 +49,7 @@ interface OutboxOptions extends Pick<UnnamedClusterHooks, 'clusterMark'> {
 
 type OnProblem = (problem: GitHubProblem, request: Parameters<GitHubClient['call']>) => void;
 
-export const withProblemListener = (client: GitHubClient, onProblem: OnProblem): GitHubClient => ({
+export const withGitHubErrorListener = (client: GitHubClient, onProblem: OnProblem): GitHubClient => ({
   ...client,
   call: async (...request) => {
     const response = await client.call(...request);
@@ -58,7 +58,12 @@ export const withProblemListener = (client: GitHubClient, onProblem: OnProblem):
   },
 });
 
-export const createGitHubOutbox = ({ client, settings, clusterMark, onFinalReports }: OutboxOptions): GitHubOutbox => {
+export const createUnsentReportTracker = ({
+  client,
+  settings,
+  clusterMark,
+  onFinalReports,
+}: OutboxOptions): GitHubOutbox => {
   const clusterMarks = new Map<string, string | null>();
   const endedRollouts = new Map<string, Parameters<Reporter['report']>>();
   const replies: Parameters<GitHubClient['call']>[] = [];
@@ -86,8 +91,8 @@ export const createGitHubOutbox = ({ client, settings, clusterMark, onFinalRepor
     retryAt = problem.retryAt ?? retryAt;
   };
   return {
-    client: client && withProblemListener(client, onReportProblem),
-    replyClient: client && withProblemListener(client, onReplyProblem),
+    client: client && withGitHubErrorListener(client, onReportProblem),
+    replyClient: client && withGitHubErrorListener(client, onReplyProblem),
     clusterMark: async (namespace) => {
       const clusterId = await clusterMark(namespace);
       clusterMarks.set(namespace, clusterId);

@@ -14,7 +14,7 @@ import { formatOtherClusterWarning, type OtherClusterReport } from '../report/ot
 import type { ReportSubject } from '../report/subject.ts';
 import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
-import { createCombinedReporter } from './clusters/reporter.ts';
+import { createReleaseGroupReporter } from './clusters/reporter.ts';
 import { type CommentReporter, createCommentReporter } from './comment.ts';
 import type { RunContext } from './context.ts';
 import { createCoalescingWriter } from './latest-only.ts';
@@ -25,14 +25,14 @@ import { createCommitStatusReporter } from './status.ts';
  * Builds a key that changes when an approval is awaited, a user gives a command, or the rollout pauses, rolls back or
  * ends. A change of this key is always reported to GitHub, even if little of the rate limit is left.
  */
-const buildMilestoneKey = ({ phase, asked, paused, approval }: Rollout): string =>
+const buildRolloutMilestoneKey = ({ phase, asked, paused, approval }: Rollout): string =>
   JSON.stringify([['preparing', 'progressing', 'promoting'].includes(phase) || phase, asked.length, paused, approval]);
 
 /**
  * Builds a key that changes as the rollout progresses, for example to its next step. A change of this key is reported
  * only while enough of the GitHub rate limit is left.
  */
-const buildProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): string =>
+const buildRolloutProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): string =>
   JSON.stringify([
     phase,
     step,
@@ -60,8 +60,8 @@ const withReportThrottling = (reporter: Reporter, client: Pick<GitHubClient, 'is
       const key = `${rollout.plan.run.id} ${rollout.plan.target.rolloutId}`;
       const [last, decisions, progress] = [
         lastReported.get(key),
-        buildMilestoneKey(rollout),
-        buildProgressKey(rollout),
+        buildRolloutMilestoneKey(rollout),
+        buildRolloutProgressKey(rollout),
       ];
       const isNewMilestone = decisions !== last?.decisions;
       if (!isNewMilestone && (progress === last.progress || isRolloutStateShortLived(rollout) || client.isLow()))
@@ -133,7 +133,7 @@ export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
     now,
     warn,
     clusterMark,
-    onOtherCluster: createOtherClusterWarner(otherClusters, summary, warn),
+    onOtherCluster: createClusterConflictWarner(otherClusters, summary, warn),
   };
   const comment = wantsComment
     ? createCommentReporter({
@@ -160,10 +160,10 @@ const combineCommentAndStatusReporters = (
   const isNews = (outcome: RunOutcome): boolean =>
     settings.steers === true ? outcome.kind === 'finished' : !isRefusedCommentCommand(outcome, context);
   const ownReporters = [comment, status].flatMap((reporter) =>
-    reporter === null ? [] : [withReportThrottling(withOutcomeFilter(reporter, isNews), options.client)],
+    reporter === null ? [] : [withReportThrottling(withFinalReportFilter(reporter, isNews), options.client)],
   );
   if (status === null) return { all: ownReporters, commentUrl: () => comment?.url() ?? null };
-  const combinedReporter = createCombinedReporter({ ...options, ...settings, own: comment, isNews });
+  const combinedReporter = createReleaseGroupReporter({ ...options, ...settings, own: comment, isNews });
   return {
     all: [...ownReporters.map(combinedReporter.unlessShared), withReportThrottling(combinedReporter, options.client)],
     commentUrl: () => comment?.url() ?? combinedReporter.url(),
@@ -171,7 +171,7 @@ const combineCommentAndStatusReporters = (
 };
 
 /** Warns about each other cluster that reports on the same Deployment, once in the log and once in the job summary. */
-const createOtherClusterWarner =
+const createClusterConflictWarner =
   (
     otherClusters: OtherClusterReport[],
     summary: SummaryReporter,
@@ -186,7 +186,7 @@ const createOtherClusterWarner =
 
 const getNullClusterId = (): Promise<null> => Promise.resolve(null);
 
-const withOutcomeFilter = (reporter: Reporter, isNews: (outcome: RunOutcome) => boolean): Reporter => ({
+const withFinalReportFilter = (reporter: Reporter, isNews: (outcome: RunOutcome) => boolean): Reporter => ({
   name: reporter.name,
   report: reporter.report,
   conclude: async (outcome, journal, pods) => {

@@ -10,10 +10,10 @@ import {
   type GitHubProblem,
   isTransientGitHubProblem,
 } from './client.ts';
-import { isCombinedReport } from './clusters/groups.ts';
+import { isReleaseGroupStatusOrComment } from './clusters/groups.ts';
 import type { RunContext } from './context.ts';
 import { getJsonField, getJsonString } from './json.ts';
-import { type UnsentReports, withProblemListener } from './outbox.ts';
+import { type UnsentReports, withGitHubErrorListener } from './outbox.ts';
 import { buildGitHubReporters } from './reporters.ts';
 import { createGitHubTimeouts } from './time-budget.ts';
 
@@ -66,7 +66,7 @@ const trySendReports = async (
 ): Promise<GitHubProblem | null> => {
   const problems: GitHubProblem[] = [];
   const waits = createGitHubTimeouts();
-  const client = withProblemListener(
+  const client = withGitHubErrorListener(
     createGitHubClient({ token, apiUrl: context.apiUrl, waits }),
     (problem, [route]) => {
       // A failed read or a 404 alone is no reason to send the reports again. The reporters tolerate some failed reads,
@@ -140,7 +140,7 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
     ...client,
     call: (route, parameters) => {
       const { sha, context, comment_id: id, body } = parameters;
-      const isCombinedWrite = isCombinedReport(String(context), String(body));
+      const isCombinedWrite = isReleaseGroupStatusOrComment(String(context), String(body));
       if (isCombinedWrite || writtenKeys.has(id) || writtenKeys.has(`${sha} ${context}`))
         return client.call(route, parameters);
       if (route === CREATE_STATUS_ROUTE) return writeStatusUnlessSuperseded(route, parameters);

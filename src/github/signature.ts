@@ -25,7 +25,7 @@ export const createCommentSignature = (
   flow: computeShortHash(`${workflowUrl ?? ''} ${event}`),
 });
 
-export const formatSignatureLines = ({ cluster, commit, flow }: CommentSignature): readonly string[] =>
+export const formatCommentSignatureLines = ({ cluster, commit, flow }: CommentSignature): readonly string[] =>
   cluster === null ? [] : [`<!-- canary-rollout-by:${cluster}/${commit}/${flow} -->`];
 
 const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f]{10})\/([0-9a-f]{10}) -->$/;
@@ -47,7 +47,7 @@ interface SignedComment {
  * True if the same workflow wrote the pull request comment for another commit, which makes the comment obsolete. The
  * cluster hashes are not compared, because a cluster that is recreated for each run gets a new hash each time.
  */
-const isFromEarlierCommit = (otherSignature: CommentSignature, ownSignature: CommentSignature): boolean =>
+const isCommentAboutEarlierCommit = (otherSignature: CommentSignature, ownSignature: CommentSignature): boolean =>
   otherSignature.flow === ownSignature.flow && otherSignature.commit !== ownSignature.commit;
 
 /**
@@ -73,7 +73,8 @@ export const selectCommentToEdit = <Comment extends SignedComment>(
     comments.find(({ signature }) => signature?.cluster === ownSignature.cluster) ??
     comments.find(({ signature }) => signature === null) ??
     comments.find(
-      ({ signature }) => currentComment === null && signature !== null && isFromEarlierCommit(signature, ownSignature),
+      ({ signature }) =>
+        currentComment === null && signature !== null && isCommentAboutEarlierCommit(signature, ownSignature),
     ) ??
     null
   );
@@ -89,6 +90,8 @@ export const findOtherClusterComment = <Comment extends SignedComment>(
 ): Comment | null => {
   if (ownSignature.cluster === null) return null;
   const isFromOtherCluster = ({ signature }: Comment): boolean =>
-    signature !== null && signature.cluster !== ownSignature.cluster && !isFromEarlierCommit(signature, ownSignature);
+    signature !== null &&
+    signature.cluster !== ownSignature.cluster &&
+    !isCommentAboutEarlierCommit(signature, ownSignature);
   return comments.find(isFromOtherCluster) ?? null;
 };

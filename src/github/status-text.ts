@@ -19,13 +19,14 @@ export const toCommitStatusDescription = (line: string): string =>
  * Reads from the description of a `failure` commit status whether the release was rejected, aborted or rolled back.
  * `text` must not include the Deployment prefix.
  */
-export const parseFailureOutcome = (text: string): 'rejected' | 'aborted' | 'rolled-back' => {
+export const parseOutcomeFromFailedCommitStatus = (text: string): 'rejected' | 'aborted' | 'rolled-back' => {
   if (/^(?:nothing was touched|refused):/.test(text)) return 'rejected';
   return /^\S+(?: \+\d+)? aborted /.test(text) ? 'aborted' : 'rolled-back';
 };
 
 /** True if the status describes a rollback that is still running, or a run that released nothing. */
-export const isInterimStatusText = (text: string): boolean => /^(?:rolling|going back|nothing to do)\b/.test(text);
+export const isRollingBackOrNoOpDescription = (text: string): boolean =>
+  /^(?:rolling|going back|nothing to do)\b/.test(text);
 
 /**
  * Removes a prefix such as `checkout in eu-west: `, for a table row that already shows the Deployment and the cluster.

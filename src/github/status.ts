@@ -22,7 +22,11 @@ import {
   resolveReportTarget,
   type UnnamedClusterHooks,
 } from './report-target.ts';
-import { parseFailureOutcome, toCommitStatusDescription, withoutDeploymentPrefix } from './status-text.ts';
+import {
+  parseOutcomeFromFailedCommitStatus,
+  toCommitStatusDescription,
+  withoutDeploymentPrefix,
+} from './status-text.ts';
 
 export interface StatusReporterOptions extends UnnamedClusterHooks {
   readonly client: GitHubClient;
@@ -49,7 +53,7 @@ interface StatusUpdate {
 export const createCommitStatusReporter = (options: StatusReporterOptions): Reporter => {
   const { client, warn } = options;
   const errors = createGitHubErrorTracker('set the commit status', 'statuses: write', warn);
-  const claimStatusName = createStatusNameClaimer(options);
+  const claimStatusName = createCommitStatusNameChooser(options);
   let resolvedContext: RunContext | null = null;
   let lastWrittenKey = '';
   const write = async ({ place, target, status, isLast }: StatusUpdate): Promise<void> => {
@@ -71,7 +75,7 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
     if (taken !== null)
       await options.onOtherCluster({ kind: 'status', deployment: formatReportTargetName(target), taken, own: context });
   };
-  const getSubmitter = createWriterPerStatus(write);
+  const getSubmitter = createWriterPerCommitStatus(write);
   const updateStatus = async (subject: ReportSubject): Promise<void> => {
     const state = toCommitState(subject);
     const place = findRunContextForReport(subject, options.context);
@@ -103,7 +107,7 @@ type SubmitUpdate = (update: StatusUpdate) => Promise<void>;
  * Coalesces updates separately for each commit and status name, so that a new rollout does not discard the final status
  * of the rollout that it replaces.
  */
-const createWriterPerStatus = (write: SubmitUpdate): ((statusKey: string) => SubmitUpdate) => {
+const createWriterPerCommitStatus = (write: SubmitUpdate): ((statusKey: string) => SubmitUpdate) => {
   const submitters = new Map<string, SubmitUpdate>();
   return (statusKey) => {
     const submit = submitters.get(statusKey) ?? createCoalescingWriter(write);
@@ -154,15 +158,16 @@ export interface CommitStatus {
  * Stores the release's exact status in the fragment of the commit status's URL, where it does not change the link's
  * target. GitHub's four commit states are too coarse, and a commit status has no other field for this value.
  */
-export const appendStatusToUrl = (runUrl: string, standing: ClusterReleaseStatus): string => `${runUrl}#${standing}`;
+export const appendReleaseStatusToRunUrl = (runUrl: string, standing: ClusterReleaseStatus): string =>
+  `${runUrl}#${standing}`;
 
 /**
  * Infers the release's status from the state and the description, for a commit status whose URL has no status fragment.
  */
-const inferStatusFromCommitState = (state: string | null, text: string): ClusterReleaseStatus => {
+const inferReleaseStatusFromCommitState = (state: string | null, text: string): ClusterReleaseStatus => {
   if (state === 'success') return 'done';
   if (state === 'error') return 'halted';
-  return state === 'failure' ? parseFailureOutcome(text) : 'running';
+  return state === 'failure' ? parseOutcomeFromFailedCommitStatus(text) : 'running';
 };
 
 export const parseCommitStatus = (status: unknown): CommitStatus => {
@@ -175,7 +180,7 @@ export const parseCommitStatus = (status: unknown): CommitStatus => {
     standing:
       RELEASE_STATUSES_WORST_FIRST.find(
         (candidate) => candidate === fragment && RELEASE_STATUS_DISPLAY[candidate].state === state,
-      ) ?? inferStatusFromCommitState(state, text),
+      ) ?? inferReleaseStatusFromCommitState(state, text),
     text,
     runUrl,
     at: getJsonString(status, 'created_at'),
@@ -275,7 +280,7 @@ const INITIAL_LOOKUP_COUNT = 2;
  *
  * To save GitHub API requests, only the first two updates and the final one (`isLast`) check for another cluster.
  */
-const createStatusNameClaimer = (
+const createCommitStatusNameChooser = (
   options: Pick<UnnamedClusterHooks, 'clusterMark'> & { readonly client: GitHubClient },
 ): ((commit: CommitRef, target: ReportTarget, isLast: boolean) => Promise<StatusNameClaim>) => {
   const claims = new Map<string, { readonly claim: StatusNameClaim; readonly lookupCount: number }>();

@@ -112,14 +112,14 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
   const pollRun = async (request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome> => {
     if (run === null) {
       const lookup = await findRunByCheckId(request);
-      if (!lookup.ok) return buildRequestFailedOutcome(lookup.problem);
+      if (!lookup.ok) return toFailedWorkflowRequestOutcome(lookup.problem);
       return lookup.value ?? { kind: 'running', run: null, waitsFor: RUN_NOT_FOUND_REASON };
     }
     const response = await call(`GET ${RUN_PATH}`, { run_id: run.id });
-    return response.ok ? parseRunOutcome(response.value) : buildRequestFailedOutcome(response.problem);
+    return response.ok ? parseRunOutcome(response.value) : toFailedWorkflowRequestOutcome(response.problem);
   };
 
-  const { fetchDeclaredInputs, ...finder } = createWorkflowFinder(options);
+  const { fetchDeclaredInputs, ...finder } = createWorkflowInspector(options);
   const dispatch = createWorkflowDispatcher(call, fetchDeclaredInputs);
   /**
    * Maps each workflow file to the `check-id` input of this job's last dispatch that GitHub confirmed. A request with a
@@ -139,10 +139,13 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
       const lookup = isNew ? null : await findRunByCheckId(request);
       if (lookup?.ok === true && lookup.value !== null) return lookup.value;
       if (lookup?.ok === false && isTransientGitHubProblem(lookup.problem))
-        return buildRequestFailedOutcome(lookup.problem);
+        return toFailedWorkflowRequestOutcome(lookup.problem);
       const response = await dispatch(request);
       if (!response.ok)
-        return { ...buildRequestFailedOutcome(response.problem), final: !isTransientGitHubProblem(response.problem) };
+        return {
+          ...toFailedWorkflowRequestOutcome(response.problem),
+          final: !isTransientGitHubProblem(response.problem),
+        };
       lastConfirmedIds.set(request.file, request.id);
       const id = getJsonNumber(response.value, 'workflow_run_id');
       return { kind: 'running', run: id === null ? null : toWorkflowRun(id), waitsFor: null };
@@ -158,12 +161,12 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
       // GitHub returns 409 if the workflow run has already finished.
       return response.ok || response.problem.status === 409
         ? { kind: 'cancelled' }
-        : buildRequestFailedOutcome(response.problem);
+        : toFailedWorkflowRequestOutcome(response.problem);
     },
   };
 };
 
-const buildRequestFailedOutcome = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
+const toFailedWorkflowRequestOutcome = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
   kind: 'unasked',
   why: describeGitHubProblem(problem, WORKFLOWS_PERMISSION),
   final: false,
@@ -202,7 +205,7 @@ interface WorkflowFinder extends Pick<Workflows, 'find' | 'explainCannotDispatch
 }
 
 /** Creates the functions that inspect a workflow without starting it. */
-const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinderOptions): WorkflowFinder => {
+const createWorkflowInspector = ({ client, repository, ref, parse }: WorkflowFinderOptions): WorkflowFinder => {
   const { owner, name: repo } = repository;
   const fetchContents = (path: string, gitRef: string): ReturnType<GitHubClient['call']> =>
     client.call('GET /repos/{owner}/{repo}/contents/{path}', { owner, repo, path, ref: gitRef });
@@ -220,7 +223,7 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   const explainMissingWorkflow = async (branch: string, problem: GitHubProblem): Promise<WorkflowLookupResult> => {
     const listing = await fetchContents(WORKFLOWS_FOLDER, branch);
     if (!listing.ok && problem.kind !== 'not-found')
-      return { kind: 'unknown', why: describeWorkflowsProblem(problem), ref };
+      return { kind: 'unknown', why: describeWorkflowsApiError(problem), ref };
     const names = listing.ok ? asArray(listing.value).flatMap((entry) => getJsonString(entry, 'name') ?? []) : [];
     return { kind: 'missing', others: names.filter((name) => /\.ya?ml$/.test(name)) };
   };
@@ -237,7 +240,7 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
         client.call('GET /repos/{owner}/{repo}/actions/workflows/{workflow_id}', { owner, repo, workflow_id: file }),
       ]);
       if (!repositoryResponse.ok)
-        return { kind: 'unknown', why: describeWorkflowsProblem(repositoryResponse.problem), ref };
+        return { kind: 'unknown', why: describeWorkflowsApiError(repositoryResponse.problem), ref };
       const branch = getJsonString(repositoryResponse.value, 'default_branch');
       if (branch === null) return { kind: 'unknown', why: 'it has no default branch', ref };
       const isDisabled = workflow.ok && (getJsonString(workflow.value, 'state') ?? '').startsWith('disabled');
@@ -273,4 +276,4 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   };
 };
 
-const describeWorkflowsProblem = (problem: GitHubProblem): string => describeGitHubProblem(problem, 'actions: write');
+const describeWorkflowsApiError = (problem: GitHubProblem): string => describeGitHubProblem(problem, 'actions: write');

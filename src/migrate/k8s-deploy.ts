@@ -17,16 +17,16 @@ import { isSourceOfKind } from './read/sources.ts';
 import { buildImageInputRow, type MigrationContext, type SourceRelease } from './release.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
   buildUnrecognisedFieldRows,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   type FieldMappings,
   mapDurationToConfig,
   mapFieldToConfig,
-  markRowAsRemark,
+  markConversionRowAsRemark,
   toActionsExpression,
 } from './row.ts';
 import {
@@ -40,12 +40,12 @@ import {
 // The inputs of Azure/k8s-deploy, each with its note for the migration report. Source: Azure/k8s-deploy 4fa6d56,
 // action.yml.
 const INPUT_MAPPINGS: FieldMappings = [
-  ['action strategy', buildConvertedRow, 'The steps.'],
-  ['token', buildConvertedRow, "`github-token` defaults to the job's token."],
+  ['action strategy', buildConvertedFieldRow, 'The steps.'],
+  ['token', buildConvertedFieldRow, "`github-token` defaults to the job's token."],
   ['imagepullsecrets', buildManualStepRow, 'Add them to the manifest as `imagePullSecrets`.'],
   [
     'baseline-and-canary-replicas',
-    buildChangedRow,
+    buildChangedBehaviourRow,
     'There is no baseline. The canary is compared with stable, and scaled to match its weight.',
   ],
   ['traffic-split-annotations', buildManualStepRow, 'Add them to the TrafficSplit in your manifests.'],
@@ -58,7 +58,7 @@ const INPUT_MAPPINGS: FieldMappings = [
   ['force server-side', buildManualStepRow, 'Pass this to the `kubectl apply` step for your other objects.'],
   [
     'annotate-resources annotate-namespace pull-images',
-    buildUnsupportedRow,
+    buildUnsupportedFieldRow,
     'The action leaves no run annotations on objects.',
   ],
   [
@@ -67,7 +67,7 @@ const INPUT_MAPPINGS: FieldMappings = [
     'Commands are not tunnelled through Azure. The runner must be able to reach the API server.',
   ],
   ['skip-tls-verify', buildManualStepRow, 'TLS verification is configured in the kubeconfig.'],
-  ['kubectl-version', buildConvertedRow, 'Not needed, because the action does not run kubectl.'],
+  ['kubectl-version', buildConvertedFieldRow, 'Not needed, because the action does not run kubectl.'],
 ];
 
 interface DeployStep {
@@ -110,7 +110,7 @@ const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: Migrati
 const buildStepInputRow = (field: SourceField, name: string, value: string): ConversionRow => {
   const inputs = { [name]: value };
   const isComputedByWorkflow = /\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value);
-  if (!isComputedByWorkflow) return { ...buildConvertedRow(field, `\`${name}\``), inputs };
+  if (!isComputedByWorkflow) return { ...buildConvertedFieldRow(field, `\`${name}\``), inputs };
   const text = `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`;
   return { ...buildManualStepRow(field, text), inputs };
 };
@@ -134,7 +134,7 @@ const convertImagesInput = (deployStep: DeployStep, deployment: SourceObject | n
   const unmatchedImage = images.find((image) => deployment === null || stripImageTagAndDigest(image).includes('${{'));
   if (unmatchedImage === undefined)
     return [
-      buildChangedRow(
+      buildChangedBehaviourRow(
         field,
         'No container in the Deployment uses these repositories, so the manifest is released unchanged.',
       ),
@@ -186,7 +186,7 @@ const listJobWithDependencies = (job: SourceField): readonly SourceField[] => {
 };
 
 /** Lists the GitHub environments of the jobs between two steps. Each of them may require a reviewer's approval. */
-const listEnvironmentsBetweenSteps = (previous: DeployStep, next: DeployStep): readonly SourceField[] => {
+const listGitHubEnvironmentsBetweenSteps = (previous: DeployStep, next: DeployStep): readonly SourceField[] => {
   const earlierJobs = listJobWithDependencies(previous.job).map(getFieldKey);
   return listJobWithDependencies(next.job)
     .filter((job) => !earlierJobs.includes(getFieldKey(job)))
@@ -205,10 +205,10 @@ const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployS
     if (getDeployStepAction(deployStep) !== 'deploy') continue;
     const percentage = parseFiniteNumber(readDeployStepInput(deployStep, 'percentage'));
     if (percentage) {
-      rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedRow, 'The weights.']]));
+      rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedFieldRow, 'The weights.']]));
     } else {
       rows.push(
-        buildChangedRow(
+        buildChangedBehaviourRow(
           getSubfield(deployStep.step, 'with', 'percentage'),
           'The percentage is not a literal number, so the first step uses 5%.',
         ),
@@ -216,8 +216,10 @@ const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployS
     }
     const next = forwardSteps[index + 1];
     const gates =
-      next === undefined ? [getSubfield(deployStep.step, 'uses')] : listEnvironmentsBetweenSteps(deployStep, next);
-    rows.push(...gates.map((gate) => buildChangedRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
+      next === undefined
+        ? [getSubfield(deployStep.step, 'uses')]
+        : listGitHubEnvironmentsBetweenSteps(deployStep, next);
+    rows.push(...gates.map((gate) => buildChangedBehaviourRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
     canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, approval: gates.length > 0 });
   }
 
@@ -230,7 +232,7 @@ const convertTrafficSplitMethod = (deployStep: DeployStep): readonly ConversionR
   const field = getSubfield(deployStep.step, 'with', 'traffic-split-method');
   if (readDeployStepInput(deployStep, 'strategy').toLowerCase() !== 'canary')
     return applyFieldMappings(getSubfield(deployStep.step, 'with'), [
-      ['traffic-split-method percentage', buildConvertedRow, 'Not used with this strategy.'],
+      ['traffic-split-method percentage', buildConvertedFieldRow, 'Not used with this strategy.'],
     ]);
   if (readDeployStepInput(deployStep, 'traffic-split-method').toLowerCase() !== 'smi')
     return [buildReplicaSplitRow(field)];
@@ -253,7 +255,7 @@ const convertTimeoutInput = (timeout: SourceField): readonly ConversionRow[] => 
 const convertDeployStep = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
   if (getDeployStepAction(deployStep) !== 'deploy')
     return [
-      buildChangedRow(
+      buildChangedBehaviourRow(
         deployStep.step,
         'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.',
       ),
@@ -265,7 +267,7 @@ const convertDeployStep = (deployStep: DeployStep, deployment: SourceObject | nu
     ...convertTimeoutInput(getSubfield(inputs, 'timeout')),
     ...applyFieldMappings(inputs, INPUT_MAPPINGS),
     ...applyFieldMappings(deployStep.step, [
-      ['uses name id', buildConvertedRow, 'The new step.'],
+      ['uses name id', buildConvertedFieldRow, 'The new step.'],
       ['if env continue-on-error timeout-minutes', buildManualStepRow, 'Copy this to the new step.'],
     ]),
   ];
@@ -281,13 +283,13 @@ const convertDeployStepsOfRelease = (
   const rows = [
     ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, deployment)),
     ...convertStrategyToSteps(first, deploySteps),
-    markRowAsRemark(buildManualStepRow(first.step, workflowNote)),
+    markConversionRowAsRemark(buildManualStepRow(first.step, workflowNote)),
   ];
   return [...rows, ...deploySteps.flatMap(({ step }) => buildUnrecognisedFieldRows(step, rows))];
 };
 
 /** A k8s-deploy step belongs to an earlier release if it promotes or rejects that release, or raises its percentage. */
-const continuesSameRelease = (deployStep: DeployStep, [first, ...others]: readonly DeployStep[]): boolean => {
+const isDeployStepOfSameRelease = (deployStep: DeployStep, [first, ...others]: readonly DeployStep[]): boolean => {
   if (first === undefined || readDeployStepInput(deployStep, 'namespace') !== readDeployStepInput(first, 'namespace'))
     return false;
   if (getDeployStepAction(deployStep) !== 'deploy') return true;
@@ -311,7 +313,7 @@ export const convertK8sDeployWorkflow = (source: SourceObject, context: Migratio
     .filter(({ step }) => /^azure\/k8s-deploy@/i.test(readFieldText(step, 'uses')));
   const groups: [DeployStep, ...DeployStep[]][] = [];
   for (const deployStep of deploySteps) {
-    const matchingGroups = groups.filter((group) => continuesSameRelease(deployStep, group));
+    const matchingGroups = groups.filter((group) => isDeployStepOfSameRelease(deployStep, group));
     const group =
       matchingGroups.findLast(
         ([first]) => readDeployStepInput(first, 'manifests') === readDeployStepInput(deployStep, 'manifests'),

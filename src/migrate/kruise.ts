@@ -20,10 +20,10 @@ import {
 } from './release.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   type FieldMappings,
   mapFieldToConfig,
@@ -34,16 +34,16 @@ import {
   type ConvertedStep,
   convertStepsToConfigRows,
   findStepWeightProblem,
-  formatCohortIfValid,
+  formatHeaderOrCookieMatch,
   SINGLE_COHORT_NOTE,
 } from './steps.ts';
 
 // The Rollout's fields are defined in openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go. `objectRef` and `weight`
 // are from v1alpha1.
 const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
-  ['enableExtraWorkloadForCanary', buildConvertedRow, 'The canary always has its own Deployment.'],
-  ['failureThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
-  ['patchPodTemplateMetadata', buildUnsupportedRow, 'Role-specific pod labels and annotations are not supported.'],
+  ['enableExtraWorkloadForCanary', buildConvertedFieldRow, 'The canary always has its own Deployment.'],
+  ['failureThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
+  ['patchPodTemplateMetadata', buildUnsupportedFieldRow, 'Role-specific pod labels and annotations are not supported.'],
 ];
 
 const convertKruiseRouteName = (field: SourceField, kind: string): readonly ConversionRow[] => {
@@ -53,10 +53,10 @@ const convertKruiseRouteName = (field: SourceField, kind: string): readonly Conv
 
 const convertCustomNetworkRef = (networkRef: SourceField): readonly ConversionRow[] => {
   const kind = readFieldText(networkRef, 'kind');
-  if (kind === 'DestinationRule') return [buildConvertedRow(networkRef, 'Copied for the canary.')];
+  if (kind === 'DestinationRule') return [buildConvertedFieldRow(networkRef, 'Copied for the canary.')];
   return [
     ...convertKruiseRouteName(getSubfield(networkRef, 'name'), kind.toLowerCase()),
-    ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedRow, '`route`']]),
+    ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedFieldRow, '`route`']]),
   ];
 };
 
@@ -65,11 +65,11 @@ const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionR
   return [
     mapFieldToConfig(getSubfield(routing, 'service'), { service: readFieldText(routing, 'service') }),
     ...convertKruiseRouteName(getSubfield(ingress, 'name'), readFieldText(ingress, 'classType') || 'nginx'),
-    ...applyFieldMappings(ingress, [['classType', buildConvertedRow, '`route`']]),
+    ...applyFieldMappings(ingress, [['classType', buildConvertedFieldRow, '`route`']]),
     ...convertKruiseRouteName(getSubfield(routing, 'gateway', 'httpRouteName'), 'httproute'),
     ...listFieldItems(getSubfield(routing, 'customNetworkRefs')).flatMap(convertCustomNetworkRef),
     ...applyFieldMappings(routing, [
-      ['gracePeriodSeconds', buildChangedRow, 'Each weight is verified as far as the router allows.'],
+      ['gracePeriodSeconds', buildChangedBehaviourRow, 'Each weight is verified as far as the router allows.'],
     ]),
   ];
 };
@@ -78,15 +78,15 @@ const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionR
  * Converts a Kruise Rollout's match condition to a value for the `match` input. Returns null unless the condition is an
  * exact match on a single header.
  */
-const convertKruiseMatchToCohort = (condition: SourceField): string | null => {
+const convertKruiseMatchToMatchInput = (condition: SourceField): string | null => {
   const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
   if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length !== 1) return null;
   if (!['', 'Exact'].includes(readFieldText(header, 'type'))) return null;
-  return formatCohortIfValid('header', readFieldText(header, 'name'), readFieldText(header, 'value'));
+  return formatHeaderOrCookieMatch('header', readFieldText(header, 'name'), readFieldText(header, 'value'));
 };
 
 const convertKruiseMatch = (condition: SourceField, isFirstOfSeveralSteps: boolean): ConversionRow => {
-  const match = isFirstOfSeveralSteps ? convertKruiseMatchToCohort(condition) : null;
+  const match = isFirstOfSeveralSteps ? convertKruiseMatchToMatchInput(condition) : null;
   if (match !== null) return mapFieldToConfig(condition, { match });
   return buildManualStepRow(
     condition,
@@ -112,25 +112,25 @@ const convertKruiseSteps = (stepsField: SourceField, splitsByReplicas: boolean):
     const hasCohort = matchRows.some(({ status }) => status === 'carried');
     const weight = hasCohort ? 0 : readKruiseStepWeight(step);
     if (weight === null || weight === steps.at(-1)?.weight) {
-      rows.push(buildUnsupportedRow(step, 'Not converted, because it sets no new weight.'));
+      rows.push(buildUnsupportedFieldRow(step, 'Not converted, because it sets no new weight.'));
       continue;
     }
     const weightProblem = findStepWeightProblem(weight, steps, splitsByReplicas);
     if (weightProblem !== null) {
-      rows.push(buildUnsupportedRow(step, weightProblem));
+      rows.push(buildUnsupportedFieldRow(step, weightProblem));
       continue;
     }
 
     const duration = readFieldDuration(step, 'pause', 'duration');
     steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
     rows.push(...matchRows);
-    if (duration === null) rows.push(buildChangedRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE));
-    else rows.push(buildConvertedRow(getSubfield(step, 'pause', 'duration'), '`interval`'));
+    if (duration === null) rows.push(buildChangedBehaviourRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE));
+    else rows.push(buildConvertedFieldRow(getSubfield(step, 'pause', 'duration'), '`interval`'));
     rows.push(
       ...applyFieldMappings(step, [
-        ['traffic weight', buildConvertedRow, 'The weights.'],
-        ['replicas', buildChangedRow, 'The canary is scaled to match its weight.'],
-        ['requestHeaderModifier', buildUnsupportedRow, 'Request headers cannot be modified for the canary.'],
+        ['traffic weight', buildConvertedFieldRow, 'The weights.'],
+        ['replicas', buildChangedBehaviourRow, 'The canary is scaled to match its weight.'],
+        ['requestHeaderModifier', buildUnsupportedFieldRow, 'Request headers cannot be modified for the canary.'],
       ]),
     );
   }
@@ -153,7 +153,7 @@ const convertKruiseSpec = (spec: SourceField, context: MigrationContext): readon
     ...convertKruiseSteps(getSubfield(strategy, 'steps'), splitsByReplicas),
     ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS),
     ...applyFieldMappings(spec, [
-      ['disabled strategy.paused', buildChangedRow, 'Disable the workflow, or send `command: pause`.'],
+      ['disabled strategy.paused', buildChangedBehaviourRow, 'Disable the workflow, or send `command: pause`.'],
     ]),
   );
   return rows;

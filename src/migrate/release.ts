@@ -15,13 +15,13 @@ import {
 import { findReferencedSource } from './read/sources.ts';
 import {
   applyFieldMappings,
-  buildConvertedRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   mapDurationToConfig,
   mapFieldToConfig,
-  markRowAsRemark,
+  markConversionRowAsRemark,
   toActionsExpression,
 } from './row.ts';
 
@@ -47,7 +47,7 @@ export interface SourceRelease {
 export const checkWorkloadKindSupported = (reference: SourceField): ConversionRow | null => {
   const kind = readFieldText(reference, 'kind');
   if (kind === '' || kind === 'Deployment') return null;
-  return buildUnsupportedRow(reference, `Only Deployments and Knative Services are supported, not \`${kind}\`.`);
+  return buildUnsupportedFieldRow(reference, `Only Deployments and Knative Services are supported, not \`${kind}\`.`);
 };
 
 export const buildIncompleteObjectRow = (field: SourceField, missingField: string): ConversionRow =>
@@ -70,9 +70,9 @@ export const buildImageInputRow = (field: SourceField, template: SourceField | n
   const repository = isKnown ? sourceRepository : `ghcr.io/${toActionsExpression('github.repository')}`;
   const image = `${IMAGE_REPOSITORY_PATTERN.test(containerName) ? `${containerName}=` : ''}${repository}:${toActionsExpression('github.sha')}`;
   const row = isKnown
-    ? buildConvertedRow(field, '`image`, tagged with the commit SHA.')
+    ? buildConvertedFieldRow(field, '`image`, tagged with the commit SHA.')
     : buildManualStepRow(field, 'The sources do not name the image. Correct `image` in the workflow.');
-  return { ...markRowAsRemark(row), inputs: { image } };
+  return { ...markConversionRowAsRemark(row), inputs: { image } };
 };
 
 /**
@@ -87,7 +87,7 @@ export const convertDeploymentReference = (
   const deployment = findReferencedSource(sources, reference.source, DEPLOYMENT, name);
   return [
     mapFieldToConfig(getSubfield(reference, 'name'), { deployment: `${prefix}${name}` }),
-    ...applyFieldMappings(reference, [['apiVersion kind', buildConvertedRow, '`deployment`']]),
+    ...applyFieldMappings(reference, [['apiVersion kind', buildConvertedFieldRow, '`deployment`']]),
     buildImageInputRow(
       getSubfield(reference, 'name'),
       deployment === null ? null : getSubfield(getSpecField(deployment), 'template'),
@@ -106,7 +106,7 @@ export const convertSourceNamespace = (source: SourceObject): ConversionRow => {
       field,
       'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.',
     );
-  return { ...buildConvertedRow(field, '`namespace`'), inputs: { namespace } };
+  return { ...buildConvertedFieldRow(field, '`namespace`'), inputs: { namespace } };
 };
 
 /** Converts `progressDeadlineSeconds` to `ready-timeout`. Flagger and Argo Rollouts both default to 10 minutes. */

@@ -43,18 +43,18 @@ export interface ConversionRow {
 
 type RowBuilder = (field: SourceField, text: string, config?: ConfigValues) => ConversionRow;
 
-const createRowBuilder =
+const createConversionRowBuilder =
   (status: ConversionStatus): RowBuilder =>
   (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
 
-export const buildManualStepRow: RowBuilder = createRowBuilder('by-hand');
-export const buildUnsupportedRow: RowBuilder = createRowBuilder('lost');
-export const buildChangedRow: RowBuilder = createRowBuilder('changed');
-export const buildConvertedRow: RowBuilder = createRowBuilder('carried');
+export const buildManualStepRow: RowBuilder = createConversionRowBuilder('by-hand');
+export const buildUnsupportedFieldRow: RowBuilder = createConversionRowBuilder('lost');
+export const buildChangedBehaviourRow: RowBuilder = createConversionRowBuilder('changed');
+export const buildConvertedFieldRow: RowBuilder = createConversionRowBuilder('carried');
 
 export const mapFieldToConfig = (field: SourceField, config: ConfigValues): ConversionRow =>
-  buildConvertedRow(field, formatBacktickList(Object.keys(config)), config);
-export const markRowAsRemark = (row: ConversionRow): ConversionRow => ({ ...row, isRemark: true });
+  buildConvertedFieldRow(field, formatBacktickList(Object.keys(config)), config);
+export const markConversionRowAsRemark = (row: ConversionRow): ConversionRow => ({ ...row, isRemark: true });
 
 /**
  * Converts a duration field to the setting `key`. For an invalid duration it returns no row, so that the migration
@@ -99,7 +99,7 @@ export const buildUnrecognisedFieldRows = (
 ): readonly ConversionRow[] => {
   const coveringRows = rows.filter((row) => row.field.source === field.source && row.isRemark !== true);
   if (coveringRows.some((row) => hasPathPrefix(field.path, row.field.path))) return [];
-  if (isFieldEmpty(field)) return [buildConvertedRow(field, 'Empty.')];
+  if (isFieldEmpty(field)) return [buildConvertedFieldRow(field, 'Empty.')];
   const nestedRows = rows.filter(
     (row) => row.field.source === field.source && hasPathPrefix(row.field.path, field.path),
   );

@@ -4,12 +4,12 @@ import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../model/cohort-text.
 import type { Ms } from '../util/units.ts';
 import { readFieldText, type SourceField } from './read/field.ts';
 import {
-  buildChangedRow,
+  buildChangedBehaviourRow,
   buildManualStepRow,
   type ConfigValues,
   type ConversionRow,
   mapFieldToConfig,
-  markRowAsRemark,
+  markConversionRowAsRemark,
 } from './row.ts';
 
 export interface ConvertedStep {
@@ -39,7 +39,7 @@ export const APPROVAL_BEFORE_JOB_NOTE =
  * tool accepts a weight below one pod's share of the traffic.
  */
 export const buildReplicaSplitRow = (field: SourceField): ConversionRow =>
-  buildChangedRow(
+  buildChangedBehaviourRow(
     field,
     'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.',
     { route: 'replicas', allow: ['rounding'] },
@@ -59,10 +59,12 @@ const buildStepsConfig = (steps: readonly ConvertedStep[]): ConfigValues => {
 };
 
 /** If the steps take too long for the default `timeout`, raises it and adds a manual step to the migration report. */
-export const buildLongTimeoutRows = (field: SourceField, totalMs: Ms): readonly ConversionRow[] => {
+export const buildTimeoutIncreaseRows = (field: SourceField, totalMs: Ms): readonly ConversionRow[] => {
   if (totalMs <= MAX_STEPS_DURATION_MS) return [];
   const note = `The steps take \`${formatDurationInput(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
-  return [markRowAsRemark(buildManualStepRow(field, note, { timeout: formatDurationInput(totalMs + HOUR_MS) }))];
+  return [
+    markConversionRowAsRemark(buildManualStepRow(field, note, { timeout: formatDurationInput(totalMs + HOUR_MS) })),
+  ];
 };
 
 /**
@@ -76,8 +78,8 @@ export const convertStepsToConfigRows = (
 ): readonly ConversionRow[] => {
   if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
     return [
-      markRowAsRemark(
-        buildChangedRow(
+      markConversionRowAsRemark(
+        buildChangedBehaviourRow(
           field,
           `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`,
         ),
@@ -89,8 +91,8 @@ export const convertStepsToConfigRows = (
     ];
   if (steps.length === 0)
     return [
-      markRowAsRemark(
-        buildChangedRow(
+      markConversionRowAsRemark(
+        buildChangedBehaviourRow(
           field,
           'The source has no partial traffic step, so the default `weights` apply, for one minute each.',
           {
@@ -100,7 +102,10 @@ export const convertStepsToConfigRows = (
       ),
     ];
   const totalMs = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
-  return [markRowAsRemark(mapFieldToConfig(field, buildStepsConfig(steps))), ...buildLongTimeoutRows(field, totalMs)];
+  return [
+    markConversionRowAsRemark(mapFieldToConfig(field, buildStepsConfig(steps))),
+    ...buildTimeoutIncreaseRows(field, totalMs),
+  ];
 };
 
 const SELECTOR_SWITCH_NOTE =
@@ -126,8 +131,8 @@ export const buildSelectorSwitchRows = (
       }
     : { strategy: 'blue-green', interval, 'keep-stable': keepStable };
   return [
-    markRowAsRemark(buildChangedRow(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
-    ...buildLongTimeoutRows(field, beforeMs + afterMs),
+    markConversionRowAsRemark(buildChangedBehaviourRow(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
+    ...buildTimeoutIncreaseRows(field, beforeMs + afterMs),
   ];
 };
 
@@ -149,23 +154,27 @@ export const findStepWeightProblem = (
  */
 const SINGLE_COOKIE_PATTERN = /^\^?(?:\(\.\*\??; ?[*?]?\)\?|\.\*)?\(?([\w-]+)=([\w-]+)\)?(?:\(;\.\*\)\?|\.\*)?\$?$/;
 
-export const formatCohortIfValid = (kind: 'header' | 'cookie', name: string, value: string): string | null =>
+export const formatHeaderOrCookieMatch = (kind: 'header' | 'cookie', name: string, value: string): string | null =>
   COHORT_NAME_PATTERN.test(name) && COHORT_VALUE_PATTERN.test(value) ? `${kind} ${name}=${value}` : null;
 
 /**
  * Converts an `exact` or `regex` header matcher to a value for `match` or `preview`. Returns null if it can match more
  * than one value.
  */
-export const convertHeaderMatchToCohort = (header: string, matcher: SourceField, isNginx = false): string | null => {
+export const convertHeaderMatcherToMatchInput = (
+  header: string,
+  matcher: SourceField,
+  isNginx = false,
+): string | null => {
   const exact = readFieldText(matcher, 'exact');
   const regex = readFieldText(matcher, 'regex');
   if (header.toLowerCase() !== 'cookie')
-    return formatCohortIfValid('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
+    return formatHeaderOrCookieMatch('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
   // For ingress-nginx, `exact` is the cookie's name (flagger 1.44.0, pkg/router/ingress.go). For other routers, `exact`
   // is the whole Cookie header.
   const [, name, value = ''] = SINGLE_COOKIE_PATTERN.exec(exact || regex) ?? [];
-  if (name !== undefined) return formatCohortIfValid('cookie', name, value);
-  return isNginx ? formatCohortIfValid('cookie', exact, 'always') : null;
+  if (name !== undefined) return formatHeaderOrCookieMatch('cookie', name, value);
+  return isNginx ? formatHeaderOrCookieMatch('cookie', exact, 'always') : null;
 };
 
 export const SINGLE_COHORT_NOTE =

@@ -9,10 +9,10 @@ import { detectFlaggerMeshProvider } from './flagger/provider.ts';
 import { convertK8sDeployWorkflow } from './k8s-deploy.ts';
 import { convertKruiseRollout } from './kruise.ts';
 import { buildMigrationFiles } from './print/files.ts';
-import { mergeAndValidateRows, mergeRowsIntoConfig } from './print/merge-rows.ts';
+import { mergeAndValidateConvertedSettings, mergeConversionRowsIntoConfig } from './print/merge-rows.ts';
 import {
   formatFieldLocation,
-  formatSourceTitle,
+  formatSourceKindAndName,
   getFieldKey,
   getRootField,
   getSpecField,
@@ -87,7 +87,7 @@ const withUnrecognisedFieldRows = (rows: readonly ConversionRow[]): readonly Con
     .flatMap((field) => buildUnrecognisedFieldRows(field, rows)),
 ];
 
-const planCutover = (
+const planCutoverFromController = (
   source: SourceObject,
   context: MigrationContext,
   { unlistedByNamespace }: MigrationSources,
@@ -127,14 +127,14 @@ const listUnusedSources = (
     if (why === null) continue;
     unusedSources.push({
       place: formatFieldLocation(getRootField(source)),
-      why: `\`${formatSourceTitle(source)}\` ${why}`,
+      why: `\`${formatSourceKindAndName(source)}\` ${why}`,
     });
   }
   return unusedSources;
 };
 
 const getReleaseName = ({ rows, field }: SourceRelease): string =>
-  String(mergeRowsIntoConfig(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
+  String(mergeConversionRowsIntoConfig(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
 
 const isReleaseRequested = (release: SourceRelease, { deployment, namespace }: MigrationRequest): boolean => {
   const { source } = release.field;
@@ -151,7 +151,7 @@ export const convertAllReleases = (migrationSources: MigrationSources, request: 
     .map((release) => ({
       ...release,
       name: getReleaseName(release),
-      ...mergeAndValidateRows(release.rows, request.catalogue),
+      ...mergeAndValidateConvertedSettings(release.rows, request.catalogue),
     }));
   const convertibleReleases = validatedReleases.filter(({ settings }) => settings !== null);
   const migrations = validatedReleases.map((release): ConvertedRelease => {
@@ -174,7 +174,7 @@ export const convertAllReleases = (migrationSources: MigrationSources, request: 
         naming,
         rows.some((row) => row.isFastRollback),
       ),
-      cutover: planCutover(release.field.source, context, migrationSources),
+      cutover: planCutoverFromController(release.field.source, context, migrationSources),
     };
   });
   const skipped = [...migrationSources.skipped];

@@ -22,19 +22,19 @@ export type PlannedProvider = Infer<typeof plannedProviderSchema>;
 export type TimeBuckets = Pick<PlannedProvider, 'bucketMs' | 'delayMs'>;
 
 /** Returns the start of the time bucket that contains `at`. */
-export const getBucketStart = ({ bucketMs }: Pick<TimeBuckets, 'bucketMs'>, at: Ms): Ms =>
+export const getTimeBucketStart = ({ bucketMs }: Pick<TimeBuckets, 'bucketMs'>, at: Ms): Ms =>
   Math.floor(at / bucketMs) * bucketMs;
 
 /** Returns the first bucket boundary at or after `at`. */
-export const getNextBucketBoundary = ({ bucketMs }: TimeBuckets, at: Ms): Ms => Math.ceil(at / bucketMs) * bucketMs;
+export const getNextTimeBucketBoundary = ({ bucketMs }: TimeBuckets, at: Ms): Ms => Math.ceil(at / bucketMs) * bucketMs;
 
 /** Returns the end of the first time bucket that contains no data from before `at`. */
-export const getFirstFullBucketEnd = (buckets: TimeBuckets, at: Ms): Ms =>
-  getNextBucketBoundary(buckets, at) + buckets.bucketMs;
+export const getFirstFullTimeBucketEnd = (buckets: TimeBuckets, at: Ms): Ms =>
+  getNextTimeBucketBoundary(buckets, at) + buckets.bucketMs;
 
 /** Returns the end of the newest time bucket that is complete, allowing for the provider's delay. */
 export const getLastCompleteBucketEnd = (buckets: TimeBuckets, now: Ms): Ms =>
-  getBucketStart(buckets, now - buckets.delayMs);
+  getTimeBucketStart(buckets, now - buckets.delayMs);
 
 /** Returns when the next time bucket will be complete. An earlier query would return nothing new. */
 export const getNextBucketCompleteTime = (buckets: TimeBuckets, now: Ms): Ms =>

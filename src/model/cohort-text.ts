@@ -22,15 +22,15 @@ export const SHELL_SAFE_ADDRESS_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9.-]{0,2
 /**
  * Describes the header or cookie that routes to the canary, as in `header x-canary: always` or `cookie canary=always`.
  */
-export const describeCohort = ({ kind, name, value }: Cohort): string =>
+export const describeRoutingHeaderOrCookie = ({ kind, name, value }: Cohort): string =>
   kind === 'header' ? `header ${name}: ${value}` : `cookie ${name}=${value}`;
 
 /**
  * Builds a regular expression for a `Cookie` header (RFC 6265, 4.2.1) that contains the cookie which routes to the
  * canary. It covers the whole header, because some proxies search for a pattern and others require a full match.
  */
-export const buildCohortCookiePattern = ({ name, value }: Cohort): string => `^(.*; *)?${name}=${value}(;.*)?$`;
+export const buildCookieHeaderRegex = ({ name, value }: Cohort): string => `^(.*; *)?${name}=${value}(;.*)?$`;
 
 /** Returns the curl option that sends the header or cookie which routes a request to the canary. */
-export const formatCohortCurlOption = ({ kind, name, value }: Cohort): string =>
+export const formatCurlHeaderOrCookieOption = ({ kind, name, value }: Cohort): string =>
   kind === 'header' ? `-H '${name}: ${value}'` : `-b '${name}=${value}'`;

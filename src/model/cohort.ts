@@ -6,25 +6,25 @@ import type { Traffic } from './traffic.ts';
  * True if the header or cookie that routes to the new version selects real users (the `match` input). False if it
  * selects testers (the `preview` input), or if there is none.
  */
-export const hasMatchCohort = ({ preview }: Pick<Target, 'preview'>): boolean => preview?.match === true;
+export const routesUsersByHeaderOrCookie = ({ preview }: Pick<Target, 'preview'>): boolean => preview?.match === true;
 
 /**
  * Returns the Service that gets the requests with the `match` or `preview` header or cookie. Returns null if those
  * requests have no route rule of their own.
  */
-export const findCohortService = (target: Pick<Target, 'preview' | 'canaryService'>): string | null =>
-  hasMatchCohort(target) ? target.canaryService : (target.preview?.own?.service ?? null);
+export const findServiceForHeaderOrCookieRoute = (target: Pick<Target, 'preview' | 'canaryService'>): string | null =>
+  routesUsersByHeaderOrCookie(target) ? target.canaryService : (target.preview?.own?.service ?? null);
 
 /**
  * True if real users get responses from the canary under this traffic split. Mirrored and preview requests do not
  * count.
  */
-export const hasCanaryUsers = ({ plan }: Pick<Rollout, 'plan'>, { canary, cohort }: Traffic): boolean =>
-  canary > 0 || (cohort !== null && hasMatchCohort(plan.target));
+export const doesCanaryServeUsers = ({ plan }: Pick<Rollout, 'plan'>, { canary, cohort }: Traffic): boolean =>
+  canary > 0 || (cohort !== null && routesUsersByHeaderOrCookie(plan.target));
 
 /**
  * True while the canary's request counts come from the users whom the `match` input selects by header or cookie. This
  * lasts from the start of the `match` step until the next weight is set.
  */
-export const isCountingCohortTraffic = ({ plan, steps }: Pick<Rollout, 'plan' | 'steps'>): boolean =>
+export const isCountingMatchedUserTraffic = ({ plan, steps }: Pick<Rollout, 'plan' | 'steps'>): boolean =>
   plan.steps[steps.length - 1]?.match === true;

@@ -42,7 +42,7 @@ const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
  * Appends the workflow step and the run attempt to a command's id, so that a re-run can find the command that it sent
  * before.
  */
-export const buildStepCommandId = (id: string, run: RunAttempt): string =>
+export const appendWorkflowStepToCommandId = (id: string, run: RunAttempt): string =>
   getWorkflowStepKey(run) === null ? id : `${id}.${getWorkflowStepKey(run)}.${run.attempt ?? 1}`;
 
 /** True if an earlier attempt of this workflow step sent the command, and the command was applied. */

@@ -28,7 +28,7 @@ export const bindUrlPlaceholders = (url: string, values: PlaceholderValues): str
  * Fills in the placeholders of a JSON path or a label selector. Values in a JSON path are escaped, because a dot would
  * start another key. Kubernetes names need no escaping in a selector.
  */
-export const bindEndpointQuery = (
+export const bindEndpointQueryPlaceholders = (
   { kind }: Pick<MetricEndpoint, 'kind'>,
   text: string,
   values: PlaceholderValues,
@@ -37,4 +37,4 @@ export const bindEndpointQuery = (
 export const bindEndpointPlaceholders = (endpoint: MetricEndpoint, values: PlaceholderValues): MetricEndpoint =>
   endpoint.kind === 'web'
     ? { ...endpoint, url: bindUrlPlaceholders(endpoint.url, values) }
-    : { ...endpoint, labels: bindEndpointQuery(endpoint, endpoint.labels, values) };
+    : { ...endpoint, labels: bindEndpointQueryPlaceholders(endpoint, endpoint.labels, values) };

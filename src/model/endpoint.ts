@@ -50,7 +50,7 @@ export const parseServiceAddress = (url: string): ServiceAddress | null => {
  */
 export const hasPathTraversal = (url: string): boolean => /(?:\.|%2e){2}|\\|\p{Cc}/iu.test(url.replace(/\?.*/s, ''));
 
-export const isUnderWebUrl = (url: string, web: WebSpec): boolean =>
+export const isUnderWebBaseUrl = (url: string, web: WebSpec): boolean =>
   url.startsWith(web.url) && /^(?:[/?]|$)/.test(url.slice(web.url.length));
 
 /**

@@ -62,7 +62,7 @@ export interface ReleaseNote
   readonly memos?: Readonly<Record<string, string>>;
 }
 
-export const isNoteForRevision = (
+export const isReleaseRecordForRevision = (
   { revision }: ReleaseNote,
   other: Pick<FollowedRevision, 'images' | 'mark'>,
 ): boolean => revision.mark === other.mark && toCanonicalJson(revision.images) === toCanonicalJson(other.images);

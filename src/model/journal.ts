@@ -25,7 +25,7 @@ const MAX_TAIL_ENTRIES = 1_200;
 /** Longer log entries are truncated. No report shows this many characters of one entry. */
 const MAX_ENTRY_LENGTH = 20_000;
 
-export const createJournal = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL_ENTRIES }): Journal => {
+export const createBoundedRolloutLog = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL_ENTRIES }): Journal => {
   const first: JournalEntry[] = [];
   const last: JournalEntry[] = [];
   let omitted: { readonly count: number; readonly end: JournalEntry } | null = null;
@@ -45,11 +45,13 @@ export const createJournal = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL
       if (droppedEntry !== undefined) omitted = { count: (omitted?.count ?? 0) + 1, end: droppedEntry };
     },
     entries: () =>
-      omitted === null ? [...first, ...last] : [...first, buildOmissionEntry(omitted.count, omitted.end), ...last],
+      omitted === null
+        ? [...first, ...last]
+        : [...first, buildOmittedLinesLogEntry(omitted.count, omitted.end), ...last],
   };
 };
 
-const buildOmissionEntry = (count: number, { at, group }: JournalEntry): JournalEntry => ({
+const buildOmittedLinesLogEntry = (count: number, { at, group }: JournalEntry): JournalEntry => ({
   at,
   group,
   level: 'info',

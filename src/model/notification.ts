@@ -109,5 +109,5 @@ export const isFinalOrHaltedEvent = (event: ReleaseEvent): boolean =>
 export const getReleaseStartTime = ({ moments, at }: Notification): Ms => moments[0]?.at ?? at;
 
 /** Formats a Deployment's location as `shop/checkout`, or with its cluster as `eu-west/shop/checkout`. */
-export const formatDeploymentPath = ({ cluster, namespace, deployment }: ReleaseFacts): string =>
+export const formatQualifiedDeploymentName = ({ cluster, namespace, deployment }: ReleaseFacts): string =>
   cluster === null ? `${namespace}/${deployment}` : `${cluster}/${namespace}/${deployment}`;

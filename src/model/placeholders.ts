@@ -35,7 +35,7 @@ type QuoteContext = 'code' | 'comment' | '"' | "'" | '`';
  * Returns whether the character after this PromQL text is in code, in a comment or inside one of the three kinds of
  * quotes.
  */
-const getQuoteContextAfter = (text: string, start: QuoteContext): QuoteContext => {
+const getPromqlQuoteContextAfterText = (text: string, start: QuoteContext): QuoteContext => {
   let context = start;
   for (let index = 0; index < text.length; index += 1) {
     const char = text.charAt(index);
@@ -89,7 +89,7 @@ export const bindPlaceholders = (text: string, values: Readonly<Record<Placehold
   let result = '';
   for (const use of findPlaceholders(text)) {
     const precedingText = text.slice(offset, use.from);
-    context = getQuoteContextAfter(precedingText, context);
+    context = getPromqlQuoteContextAfterText(precedingText, context);
     result +=
       precedingText +
       (isPlaceholder(use.name) ? escapePromqlValue(values[use.name], context) : text.slice(use.from, use.to));

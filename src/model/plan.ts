@@ -64,7 +64,7 @@ const PINNABLE_FIELDS: readonly (readonly [ResourceKind, paths: readonly string[
   [HORIZONTAL_POD_AUTOSCALER, ['/spec/minReplicas', '/spec/maxReplicas']],
   [SCALED_OBJECT, ['/metadata/annotations/autoscaling.keda.sh~1paused']],
 ];
-const isPinnableField = (ref: ResourceKind, path: string): boolean =>
+const isPinnableAutoscalerField = (ref: ResourceKind, path: string): boolean =>
   PINNABLE_FIELDS.some(([kind, paths]) => isSameResourceKind(ref, kind) && paths.includes(path));
 
 const fieldValueSchema = widenSchemaType<Json>(z.union([textSchema, countSchema, z.null()]));
@@ -87,7 +87,7 @@ const autoscalerSchema = z
     fields: z.array(pinnedFieldSchema).min(1).max(2),
   })
   .refine(
-    ({ ref, fields }) => fields.every(({ path }) => isPinnableField(ref, path)),
+    ({ ref, fields }) => fields.every(({ path }) => isPinnableAutoscalerField(ref, path)),
     'has a field that the action never pins',
   );
 /** Stable's autoscaler, with the fields that are set to fixed values during the rollout. */
@@ -233,7 +233,7 @@ const targetFieldsSchema = z.object({
    */
   hpa: z
     .object({ ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler'])), minimum: countSchema.nullable() })
-    .refine(({ ref }) => isPinnableField(ref, '/spec/minReplicas'), 'is not an autoscaler')
+    .refine(({ ref }) => isPinnableAutoscalerField(ref, '/spec/minReplicas'), 'is not an autoscaler')
     .exactOptional(),
   /**
    * Set if the canary Deployment belongs to the user, and is restored afterwards. If null, the rollout creates and

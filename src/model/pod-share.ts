@@ -5,7 +5,7 @@ import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../util
  * Returns the canary's share of all pods as a weight. It is rounded down, because `countCanaryPodsForWeight` rounds up
  * and must get the same number of pods back.
  */
-export const computePodShare = (canaryPods: number, stablePods: number): BasisPoints =>
+export const computeCanaryShareOfPods = (canaryPods: number, stablePods: number): BasisPoints =>
   canaryPods === 0 ? 0 : Math.floor((ALL_TRAFFIC * canaryPods) / (canaryPods + stablePods));
 
 /**
@@ -50,7 +50,7 @@ export const toReplicaSteps = (
     steps.push({
       asked: configuredWeight,
       merged,
-      weight: computePodShare(canaryReplicas, stablePods),
+      weight: computeCanaryShareOfPods(canaryReplicas, stablePods),
       canaryReplicas,
     });
   }
@@ -61,18 +61,18 @@ export const toReplicaSteps = (
  * Returns a message if a single canary pod would get more than twice the first weight's share of traffic, or null
  * otherwise. The message states how many stable pods that weight needs.
  */
-export const findCoarseFirstWeightProblem = (firstWeight: BasisPoints, stablePods: number): string | null => {
+export const explainTooFewPodsForFirstWeight = (firstWeight: BasisPoints, stablePods: number): string | null => {
   const minCanaryPods = countCanaryPodsForWeight(1, stablePods) ?? 1;
   if (ALL_TRAFFIC * minCanaryPods <= 2 * firstWeight * (minCanaryPods + stablePods)) return null;
   const neededStablePods = Math.ceil(ALL_TRAFFIC / (2 * firstWeight)) - 1;
   return (
     `The first weight is ${formatWeight(firstWeight)}, but one canary pod next to ${stablePods} stable ${stablePods === 1 ? 'pod' : 'pods'} ` +
-    `gets ${formatWeight(computePodShare(1, stablePods))}. That weight needs at least ${neededStablePods} stable pods`
+    `gets ${formatWeight(computeCanaryShareOfPods(1, stablePods))}. That weight needs at least ${neededStablePods} stable pods`
   );
 };
 
 /** Suggests a `weights` input for a Deployment that has too few pods for the configured first weight. */
 export const suggestReplicaWeights = (stablePods: number): string => {
-  const minPercent = Math.max(1, Math.floor(computePodShare(1, stablePods) / 100));
+  const minPercent = Math.max(1, Math.floor(computeCanaryShareOfPods(1, stablePods) / 100));
   return `\`weights: ${minPercent < 50 ? `${minPercent}, 50` : '50'}\``;
 };

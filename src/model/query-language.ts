@@ -55,7 +55,7 @@ export const blankQuotedStrings = (text: string, quotes: string): string => {
   return text.replace(new RegExp(stringPatterns.join('|'), 'gs'), (match) => '_'.repeat(match.length));
 };
 
-const isInLanguageTemplate = ({ quotes, templates }: QueryLanguage, text: string, offset: number): boolean => {
+const isInQueryLanguageTemplate = ({ quotes, templates }: QueryLanguage, text: string, offset: number): boolean => {
   const blanked = blankQuotedStrings(text, quotes);
   return blanked[offset] === '_' && templates?.test(blanked.slice(0, offset)) === true;
 };
@@ -65,7 +65,9 @@ const isInLanguageTemplate = ({ quotes, templates }: QueryLanguage, text: string
  * skipped.
  */
 export const findQueryPlaceholders = (language: QueryLanguage, text: string): readonly PlaceholderUse[] =>
-  findPlaceholders(text).filter(({ name, from }) => isPlaceholder(name) || !isInLanguageTemplate(language, text, from));
+  findPlaceholders(text).filter(
+    ({ name, from }) => isPlaceholder(name) || !isInQueryLanguageTemplate(language, text, from),
+  );
 
 /**
  * Returns the offset of each `{{` that is not closed. In `{{{service}},other}`, the first brace belongs to the query
@@ -74,7 +76,7 @@ export const findQueryPlaceholders = (language: QueryLanguage, text: string): re
 export const findUnclosedQueryPlaceholders = (language: QueryLanguage, text: string): readonly number[] => {
   const starts = findPlaceholders(text).map(({ from }) => from);
   return findUnclosedPlaceholders(text).filter(
-    (at) => !starts.includes(at + 1) && !isInLanguageTemplate(language, text, at),
+    (at) => !starts.includes(at + 1) && !isInQueryLanguageTemplate(language, text, at),
   );
 };
 
@@ -191,7 +193,7 @@ const formatPlaceholderValue = (
  * Fills in the placeholders of a query for a metrics provider. The placeholders are validated again here, because the
  * query may come from the saved rollout state instead of from validated inputs.
  */
-export const bindProviderQuery = (
+export const bindProviderQueryPlaceholders = (
   language: QueryLanguage,
   text: string,
   values: Readonly<Record<string, string>>,

@@ -42,10 +42,10 @@ export const sumMatchingRouteCounts = (
   Object.entries(counts).reduce((sum, [key, count]) => (matches(...parseRouteCountKey(key)) ? sum + count : sum), 0);
 
 /** Sums one kind of count over all HTTP routes. */
-export const sumOverRoutes = (counts: RouteCounts, kind: string): number =>
+export const sumCountsOverHttpRoutes = (counts: RouteCounts, kind: string): number =>
   sumMatchingRouteCounts(counts, (countKind) => countKind === kind);
 
-export const listCountedRoutes = (counts: RouteCounts): readonly string[] =>
+export const listHttpRoutesInRequestCounts = (counts: RouteCounts): readonly string[] =>
   Object.keys(counts)
     .map(parseRouteCountKey)
     .filter(([kind]) => kind === REQUESTS_KEY)
@@ -61,10 +61,10 @@ export const addRouteCounts = (countsList: readonly RouteCounts[]): RouteCounts 
 export const scaleRouteCounts = (counts: RouteCounts, factor: number): RouteCounts =>
   Object.fromEntries(Object.entries(counts).map(([key, count]) => [key, count * factor]));
 
-export const toLatencyBoundCountKey = (bound: number): string => `>${bound}`;
+export const toSlowRequestCountKey = (bound: number): string => `>${bound}`;
 
 /** Returns the histogram bounds that occur in the counts, in ascending order. */
-export const listCountedLatencyBounds = (counts: RouteCounts): readonly number[] => {
+export const listHistogramBoundsInCounts = (counts: RouteCounts): readonly number[] => {
   const bounds = Object.keys(counts)
     .filter((key) => key.startsWith('>'))
     .map((key) => Number.parseFloat(key.slice(1)));

@@ -5,7 +5,11 @@ import type { ReleaseSubject, RunOutcome } from './outcome.ts';
 import type { ReasonCode } from './reason.ts';
 
 /** Builds the outcome of a run that was rejected before it changed anything. `text` explains why in one sentence. */
-export const buildRejection = (code: ReasonCode, text: string, subject: ReleaseSubject | null = null): RunOutcome => ({
+export const buildRejectedRunOutcome = (
+  code: ReasonCode,
+  text: string,
+  subject: ReleaseSubject | null = null,
+): RunOutcome => ({
   kind: 'rejected',
   reason: { code, text, metric: null },
   findings: [],

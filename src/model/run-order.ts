@@ -31,7 +31,7 @@ export interface RunAttempt {
 }
 
 /** Copies only the fields of a `RunAttempt` from a larger object. */
-export const pickRunAttempt = ({ order, attempt = 1, step = '' }: RunAttempt): RunAttempt =>
+export const pickWorkflowRunAttemptFields = ({ order, attempt = 1, step = '' }: RunAttempt): RunAttempt =>
   order === undefined ? {} : { order, attempt, step };
 
 const getTriggerEventName = ({ trigger }: RunOrder): string => trigger.split(' ')[0] ?? '';
@@ -40,10 +40,11 @@ const getTriggerEventName = ({ trigger }: RunOrder): string => trigger.split(' '
  * Returns the difference between two workflow runs' numbers, which is positive if the first run is newer. Returns null
  * if they cannot be compared.
  */
-const computeRunDistance = ({ order }: RunAttempt, { order: otherOrder }: RunAttempt): number | null =>
+const computeWorkflowRunNumberDifference = ({ order }: RunAttempt, { order: otherOrder }: RunAttempt): number | null =>
   order !== undefined && order.workflow === otherOrder?.workflow ? order.number - otherOrder.number : null;
 
-export const isSameWorkflowRun = (run: RunAttempt, other: RunAttempt): boolean => computeRunDistance(run, other) === 0;
+export const isSameWorkflowRun = (run: RunAttempt, other: RunAttempt): boolean =>
+  computeWorkflowRunNumberDifference(run, other) === 0;
 
 export const isWorkflowRerun = ({ attempt = 1 }: RunAttempt): boolean => attempt > 1;
 
@@ -57,8 +58,8 @@ export const isLaterAttemptOfStep = (run: RunAttempt, other: RunAttempt): boolea
  * - `late`: `run` is older and was overtaken. It must not replace the newer version.
  * - `deliberate`: `run` is older, but a person re-ran or dispatched it, which is a common way to roll back.
  */
-export const classifyRunOrder = (run: RunAttempt, other: RunAttempt): 'in-order' | 'late' | 'deliberate' => {
-  if (run.order === undefined || (computeRunDistance(run, other) ?? 0) >= 0) return 'in-order';
+export const classifyWorkflowRunOrder = (run: RunAttempt, other: RunAttempt): 'in-order' | 'late' | 'deliberate' => {
+  if (run.order === undefined || (computeWorkflowRunNumberDifference(run, other) ?? 0) >= 0) return 'in-order';
   return isWorkflowRerun(run) || getTriggerEventName(run.order) === 'workflow_dispatch' ? 'deliberate' : 'late';
 };
 
@@ -74,7 +75,7 @@ const VERSION_EVENTS: ReadonlySet<string> = new Set(['push', 'merge_group', 'rel
  * from later manual dispatches act on whichever rollout is in progress.
  */
 export const isCommandForAnotherRollout = (run: RunAttempt, owner: RunAttempt): boolean => {
-  const distance = computeRunDistance(run, owner) ?? 0;
+  const distance = computeWorkflowRunNumberDifference(run, owner) ?? 0;
   if (run.order === undefined || owner.order === undefined || distance === 0) return false;
   const event = getTriggerEventName(run.order);
   if (event !== getTriggerEventName(owner.order) || event === 'issue_comment') return false;

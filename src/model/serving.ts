@@ -18,20 +18,20 @@ export const isRouteOwnedByHelm = ({ target, yieldsToHelm }: Plan): boolean =>
 export type StableTrafficCause = 'replicas' | 'last-step' | 'helm';
 
 /** Returns why stable has traffic during its update, or null if the canary has all routed traffic then. */
-export const findStableTrafficCause = (plan: Plan): StableTrafficCause | null => {
+export const findWhyStableServesDuringUpdate = (plan: Plan): StableTrafficCause | null => {
   if (!plan.abilities.allTraffic) return 'replicas';
   if (isRouteOwnedByHelm(plan)) return 'helm';
   return plan.promoteAt === 'last-step' ? 'last-step' : null;
 };
 
 /** True if stable serves users during its rolling update. */
-export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findStableTrafficCause(plan) !== null;
+export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findWhyStableServesDuringUpdate(plan) !== null;
 
 /**
  * Describes the router's failure if it is known to fail every request while stable has no ready pod, at any canary
  * weight. Returns null if the router has no such limit, or if a controller setting may lift it.
  */
-export const findReadyStableRequirement = ({ abilities }: Plan): StableRequirement | null => {
+export const findRouterNeedForReadyStablePod = ({ abilities }: Plan): StableRequirement | null => {
   const requirement = abilities.needsReadyStable;
   return requirement == null || requirement.unless !== undefined ? null : requirement;
 };
@@ -40,7 +40,7 @@ export const findReadyStableRequirement = ({ abilities }: Plan): StableRequireme
  * Describes the router's need for a ready stable pod, as in `ingress-nginx answers 503 to every request while stable
  * has no ready pod, at any canary weight`.
  */
-export const describeStableRequirement = ({ controller, status, unless }: StableRequirement): string =>
+export const describeRouterNeedForReadyStablePod = ({ controller, status, unless }: StableRequirement): string =>
   `${controller} answers ${status} to every request while stable has no ready pod, at any canary weight${unless === undefined ? '' : `, unless ${unless}`}`;
 
 /** Counts a version's ready pods that a request can reach. The count is 0 if its Service has no endpoints. */
@@ -51,5 +51,5 @@ export const countServingPods = (version: VersionStatus | null | undefined): num
  * Describes the router's failure if it needs a ready stable pod and the last poll showed none. Even sending all traffic
  * to the canary does not help users then. Returns null otherwise.
  */
-export const findUnmetStableRequirement = ({ plan, observation }: Rollout): StableRequirement | null =>
+export const findUnmetNeedForReadyStablePod = ({ plan, observation }: Rollout): StableRequirement | null =>
   observation !== null && countServingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;

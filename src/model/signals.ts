@@ -55,5 +55,5 @@ export const signalsSchema = z.object({
 /** Describes how to interpret the series of a preset's metric. It is fixed before the canary gets its first request. */
 export type Signals = Infer<typeof signalsSchema>;
 
-export const isSignalEnabled = (signals: Signals | undefined, signal: Signal): signals is Signals =>
+export const isPresetCheckEnabled = (signals: Signals | undefined, signal: Signal): signals is Signals =>
   signals !== undefined && !signals.off.includes(signal);

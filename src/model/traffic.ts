@@ -34,7 +34,7 @@ export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
   a.cohort?.name === b.cohort?.name &&
   a.cohort?.value === b.cohort?.value;
 
-export const toWeightOnlyTraffic = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
+export const buildTrafficSplitFromWeight = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
 
 export const verificationLevelSchema = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
 /**

@@ -1,12 +1,12 @@
 /** Sends CloudEvents 1.0 over HTTP in structured mode. The whole event is in the body, so any webhook can read it. */
 
-import { formatDeploymentPath, type Notification, type ReleaseEvent } from '../model/notification.ts';
+import { formatQualifiedDeploymentName, type Notification, type ReleaseEvent } from '../model/notification.ts';
 import type { NotificationTarget } from '../ports/notification-target.ts';
 
 const buildCloudEvent = ({ facts }: Notification, { key, kind, at, text, calls, step }: ReleaseEvent): object => ({
   specversion: '1.0',
   id: `${facts.id}-${key}`,
-  source: `/canary-rollout/${encodeURI(formatDeploymentPath(facts))}`,
+  source: `/canary-rollout/${encodeURI(formatQualifiedDeploymentName(facts))}`,
   type: `io.github.canary-rollout.${kind}`,
   subject: facts.id,
   time: new Date(at).toISOString(),

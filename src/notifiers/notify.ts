@@ -6,7 +6,7 @@ import type { NotificationTarget, NotificationTargetContext, Notifier } from '..
 import type { Reporter } from '../ports/reporter.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import { buildReleaseNotification } from '../report/notification/notification.ts';
-import { createReleaseTimeline, listCurrentActivities } from '../report/notification/timeline.ts';
+import { createReleaseTimeline, listActiveTimelineSpans } from '../report/notification/timeline.ts';
 import { findReportedRollout, type ReportSubject } from '../report/subject.ts';
 import { isTerminalPhase } from '../rollout/machine/stage.ts';
 import { toCanonicalJson } from '../util/shape.ts';
@@ -43,7 +43,7 @@ const createDelayedCancelSignal = ({ cancelled, clock }: NotifierOptions, delayM
   return controller.signal;
 };
 
-const createDeliveryContext = (options: NotifierOptions): DeliveryContext => {
+const createNotificationDeliveryContext = (options: NotifierOptions): DeliveryContext => {
   const warnedKeys = new Set<string>();
   const warnOnce = (key: string, text: string): void => {
     if (!warnedKeys.has(key)) options.warn(text);
@@ -87,7 +87,7 @@ const dispatchNotification = (subject: ReportSubject, options: NotifierOptions, 
   const dispatcher = getDispatcher(rollout, notification.facts.id);
   // The first release of a new Deployment has no rollout state, and therefore no phases or steps to record on the
   // timeline.
-  if (rollout !== null) dispatcher.recordActivities(listCurrentActivities(rollout));
+  if (rollout !== null) dispatcher.recordActivities(listActiveTimelineSpans(rollout));
   // After losing the rollout's lock, this run sends no more notifications, because the run that took over updates the
   // messages.
   if (notification.facts.reasonCode === 'lock-lost') dispatcher.close();
@@ -99,7 +99,7 @@ const dispatchNotification = (subject: ReportSubject, options: NotifierOptions, 
  * its own delivery queues, because `command: sweep` reports on many releases at once.
  */
 export const createNotificationReporter = (options: NotifierOptions): (Reporter & Notifier) | null => {
-  const deliveryContext = createDeliveryContext(options);
+  const deliveryContext = createNotificationDeliveryContext(options);
   if (deliveryContext.receivers.length === 0) return null;
   const jobStartedAt = options.clock.now();
   const [stateSaveDeadline, finalDeliveryDeadline] = [
@@ -121,7 +121,7 @@ export const createNotificationReporter = (options: NotifierOptions): (Reporter 
     dispatchNotification({ kind: 'running', rollout }, options, getDispatcher);
   return {
     name: 'notifications',
-    onRolloutEvent: (rollout) => getDispatcher(rollout).recordActivities(listCurrentActivities(rollout)),
+    onRolloutEvent: (rollout) => getDispatcher(rollout).recordActivities(listActiveTimelineSpans(rollout)),
     withMemos: (store) => withNotifierStateSaved(store, getDispatcher, stateSaveDeadline),
     memos: (rollout) => getDispatcher(rollout).memos(),
     reportAndFlush: (rollout) =>

@@ -5,7 +5,7 @@
 
 import { DEFAULT_PAGERDUTY_URL } from '../config/inputs/notifier-inputs.ts';
 import {
-  formatDeploymentPath,
+  formatQualifiedDeploymentName,
   isFinalOrHaltedEvent,
   type ReleaseEvent,
   type ReleaseFacts,
@@ -21,7 +21,7 @@ const buildPagerDutyChangeEvent = (facts: ReleaseFacts, event: ReleaseEvent): ob
   return {
     payload: {
       summary: truncateWithEllipsis(event.text, MAX_SUMMARY_LENGTH),
-      source: formatDeploymentPath(facts),
+      source: formatQualifiedDeploymentName(facts),
       timestamp: new Date(event.at).toISOString(),
       custom_details: isFinalOrHaltedEvent(event) ? { ...details, reason } : details,
     },

@@ -10,7 +10,7 @@ import { createTextSpan } from '../report/notification/blocks.ts';
 import { asString, parseJsonObject, type UnknownRecord } from '../util/shape.ts';
 import { appendUrlPath } from './shared/address.ts';
 import {
-  buildPayloadWithinSize,
+  buildChatPayloadWithinSizeLimit,
   type ChatClient,
   type ChatMessage,
   createChatNotifier,
@@ -50,7 +50,7 @@ const toSlackBlock = (block: NotificationBlock): object => {
 const MAX_BLOCKS = 50;
 
 const buildSlackPayload = (message: ChatMessage, mention: string | undefined): object =>
-  buildPayloadWithinSize(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, calls }) => {
+  buildChatPayloadWithinSizeLimit(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, calls }) => {
     const mentions = (calls ? (mention?.split(' ') ?? []) : []).flatMap((mentionId) => [
       toSlackTextElement(createTextSpan(' ')),
       toSlackMention(mentionId),

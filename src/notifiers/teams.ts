@@ -12,7 +12,12 @@ import {
 import type { NotificationOutbox, NotificationTarget } from '../ports/notification-target.ts';
 import { createTextSpan } from '../report/notification/blocks.ts';
 import { parseJsonObject } from '../util/shape.ts';
-import { buildPayloadWithinSize, type ChatMessage, createChatNotifier, mergeAdjacentTextSpans } from './shared/chat.ts';
+import {
+  buildChatPayloadWithinSizeLimit,
+  type ChatMessage,
+  createChatNotifier,
+  mergeAdjacentTextSpans,
+} from './shared/chat.ts';
 
 const MAX_CARD_BYTES = 20_000;
 
@@ -30,7 +35,7 @@ const toTeamsTextRun = ({ text, isBold, isCode, url }: TextSpan): object => ({
   ...(url === null ? {} : { color: 'Accent', selectAction: { type: 'Action.OpenUrl', url } }),
 });
 
-const getBlockLines = (block: NotificationBlock): readonly NotificationLine[] =>
+const getNotificationBlockLines = (block: NotificationBlock): readonly NotificationLine[] =>
   block.kind === 'lines'
     ? block.lines
     : block.text.split(/\n+/).map((text) => [createTextSpan(text, { isCode: true })]);
@@ -47,7 +52,9 @@ const buildAdaptiveCard = ({ headline, blocks }: ChatMessage): object => ({
   version: '1.4',
   speak: escapeTeamsMarkup(toPlainTextLine(headline)),
   msteams: { width: 'Full' },
-  body: [[headline.map((span) => ({ ...span, isBold: true }))], ...blocks.map(getBlockLines)].flatMap(toRichTextBlocks),
+  body: [[headline.map((span) => ({ ...span, isBold: true }))], ...blocks.map(getNotificationBlockLines)].flatMap(
+    toRichTextBlocks,
+  ),
 });
 
 export const teamsTarget: NotificationTarget = {
@@ -62,7 +69,7 @@ export const teamsTarget: NotificationTarget = {
       action: string,
       messageId?: string,
     ): Promise<string> => {
-      const content = buildPayloadWithinSize(message, MAX_CARD_BYTES, buildAdaptiveCard);
+      const content = buildChatPayloadWithinSizeLimit(message, MAX_CARD_BYTES, buildAdaptiveCard);
       const attachments = [{ contentType: 'application/vnd.microsoft.card.adaptive', contentUrl: null, content }];
       return outbox.post(url, { type: 'message', attachments, action, messageId });
     };

@@ -24,7 +24,7 @@ const DEFAULT_METRIC_OPTIONS = {
   slo: null,
 } as const;
 
-export const createSeriesBrowser =
+export const createSeriesLookupBySelector =
   (
     source: Pick<MetricsProvider, 'sample'>,
     bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
@@ -79,7 +79,11 @@ type Labels = Readonly<Record<string, string>>;
 const extractAppCounters = (series: readonly Series[], pods: string, deployment: string): readonly AppCounter[] => {
   const labelSets = series.map(({ id }): Labels => Object.fromEntries(JSON.parse(id) as [string, string][]));
   const names = [...new Set(labelSets.map((labels) => labels['__name__'] ?? ''))]
-    .filter((name) => SAFE_PROMETHEUS_NAME.test(name) && !UNRELATED_COUNTER_NAME.test(stripAppPrefix(name, deployment)))
+    .filter(
+      (name) =>
+        SAFE_PROMETHEUS_NAME.test(name) &&
+        !UNRELATED_COUNTER_NAME.test(stripDeploymentPrefixFromMetricName(name, deployment)),
+    )
     .sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
   const counters: AppCounter[] = [];
   for (const name of names) {
@@ -91,13 +95,14 @@ const extractAppCounters = (series: readonly Series[], pods: string, deployment:
       failures: `${name}{${pods}, ${status}=~"${HTTP_ERROR_PATTERN}"}`,
       ...findMatchingHistogram(name, names, pods),
       countsIncomingRequests:
-        /_(?:total|count)$/.test(name) && INCOMING_COUNTER_NAME.test(stripAppPrefix(name, deployment)),
+        /_(?:total|count)$/.test(name) &&
+        INCOMING_COUNTER_NAME.test(stripDeploymentPrefixFromMetricName(name, deployment)),
     });
   }
   return counters;
 };
 
-const stripAppPrefix = (name: string, deployment: string): string => {
+const stripDeploymentPrefixFromMetricName = (name: string, deployment: string): string => {
   const prefix = `${deployment.replaceAll(/\W/g, '_')}_`;
   return name.startsWith(prefix) ? name.slice(prefix.length) : name;
 };

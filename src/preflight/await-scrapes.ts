@@ -26,7 +26,7 @@ const SCRAPE_POLL_MS: Ms = 5_000;
  * Retries the validation of the metrics while stable's pods are too new to have been scraped. Back-to-back releases
  * then need no manual re-run.
  */
-export const retryUntilScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
+export const retryUntilNewPodsAreScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
   validate: (now: Ms) => Promise<CheckResult>,
   { clock, log, signal }: WaitContext,
   oldestPodCreatedAt: Ms | null,
@@ -47,20 +47,20 @@ export const retryUntilScraped = async <CheckResult extends { readonly findings:
   return result;
 };
 
-const selectErrors = (findings: readonly Finding[]): readonly Finding[] =>
+const selectErrorFindings = (findings: readonly Finding[]): readonly Finding[] =>
   findings.filter(({ severity }) => severity === 'error');
 
 /** True if there are errors, and all of them may clear after further scrapes. */
 const hasOnlyTransientErrors = (findings: readonly Finding[]): boolean => {
-  const errors = selectErrors(findings);
+  const errors = selectErrorFindings(findings);
   return errors.length > 0 && errors.every(({ passes }) => passes !== undefined);
 };
 
 const needsSecondScrape = (findings: readonly Finding[]): boolean =>
-  selectErrors(findings).some(({ passes }) => passes === 'soon');
+  selectErrorFindings(findings).some(({ passes }) => passes === 'soon');
 
 /** Returns the creation time of stable's oldest pod, or null if no pod was read. */
-export const findOldestStablePodTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
+export const findOldestStablePodCreationTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
   const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
   const creationTimes = [...cache.lists.values()]
     .flat()

@@ -11,7 +11,7 @@ import type { PlanInputs } from '../rollout/machine/make-plan.ts';
 import type { Ms } from '../util/units.ts';
 import { readMetricHistory } from './history.ts';
 import { formatMetricLocation } from './preset-findings.ts';
-import { withStableBaseline } from './preset-signals.ts';
+import { withStableBaselineFailureRatio } from './preset-signals.ts';
 
 /**
  * How far back stable's metrics are read before a rollout. The period is long enough to show whether errors come in
@@ -73,7 +73,7 @@ export const calibrateMetrics = (
     const historySample = findMetricSample(history, metric);
     const calibration = calibrateMetric(metric, historySample, canaryPods, findMetricSample(current, metric), isSticky);
     const bounds = metric.kind === 'counted' ? [null] : calibration.bounds;
-    calibratedMetrics.push(withStableBaseline(metric, historySample, bounds));
+    calibratedMetrics.push(withStableBaselineFailureRatio(metric, historySample, bounds));
     calibrations.set(metric.name, calibration);
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history))
       findings.push(buildNoHistoryFinding(metric));

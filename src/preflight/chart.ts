@@ -3,7 +3,11 @@ import { toCacheKey } from '../kube/objects/objects.ts';
 import type { RuleContext } from '../ports/rule.ts';
 
 /** True if the Helm chart contains stable's autoscaler, or a route whose fields the router writes. */
-export const isRouteInChart = ({ spec, target, fields }: Pick<RuleContext, 'spec' | 'target' | 'fields'>): boolean => {
+export const isRouteOrAutoscalerInHelmChart = ({
+  spec,
+  target,
+  fields,
+}: Pick<RuleContext, 'spec' | 'target' | 'fields'>): boolean => {
   const { chart } = spec;
   if (chart === undefined) return false;
   const writtenRefs = [

@@ -34,7 +34,7 @@ import { checkRouteInUnsupportedGroup, checkUnsupportedMesh } from './unsupporte
  * Returns the router that the `route` input names, without reading the cluster. Returns null if the router must be
  * discovered, as for `ingress/NAME`.
  */
-export const findRouterForChoice = (
+export const findRouterNamedByRouteInput = (
   routers: readonly TrafficRouter[],
   choice: RouteChoice | null,
 ): TrafficRouter | null => {
@@ -59,7 +59,7 @@ export const chooseRoute = async (
   signal: AbortSignal,
 ): Promise<Result<RouteSelection, Finding>> => {
   const { namespace, name } = service;
-  const router = findRouterForChoice(routing.routers, choice);
+  const router = findRouterNamedByRouteInput(routing.routers, choice);
   if (choice?.kind === 'replicas' && router !== null) return ok({ router, routes: [], words: [], findings: [] });
   if (choice?.kind === 'selector' && router !== null && name !== null)
     return ok({ router, routes: [createObjectRef(SERVICE, namespace, name)], words: [], findings: [] });
@@ -123,7 +123,7 @@ const checkUnsupportedRouteGroup = async (
   signal: AbortSignal,
 ): Promise<Finding | null> => {
   const [namedRoute] = getRequestedRoutes(choice) ?? [];
-  const type = findRouterForChoice(routers, choice)?.kinds.find(({ aliases }) =>
+  const type = findRouterNamedByRouteInput(routers, choice)?.kinds.find(({ aliases }) =>
     aliases.includes(namedRoute?.kind ?? ''),
   );
   if (namedRoute === undefined || type === undefined) return null;
@@ -216,7 +216,7 @@ export const checkMissingRoutes = (
   );
 
 /** Adds the chosen routes to the target, and the objects that the router creates next to them. */
-export const withRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: RouteSelection): Target => {
+export const withChosenRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: RouteSelection): Target => {
   const target: Target = { ...unroutedTarget, router: router.name, routes };
   const createdRefs = router.listCreatedObjects?.(target) ?? [];
   return createdRefs.length === 0 ? target : { ...target, made: createdRefs };
@@ -241,12 +241,12 @@ interface RouteSource {
  * Returns the objects to read to find the route: the routes that the user named, or else all objects of each route
  * kind.
  */
-const listRouteSources = (
+const listRouteObjectsToRead = (
   { routers, paths }: ServiceInferenceInput,
   choice: RouteChoice | null,
   namespace: string,
 ): readonly RouteSource[] => {
-  const router = findRouterForChoice(routers, choice);
+  const router = findRouterNamedByRouteInput(routers, choice);
   if (choice?.kind !== 'objects' || router === null)
     return paths.map((path) => {
       const ref = createListRef(path.type, namespace);
@@ -279,7 +279,7 @@ export const withInferredService = async (
   const { namespace, service, unit } = request;
   const names = service === null && unit === 'requests' ? input.workload.listServices(discoveryCache, request) : [];
   if (names.length < 2) return request;
-  const sources = listRouteSources(input, input.spec.route, namespace);
+  const sources = listRouteObjectsToRead(input, input.spec.route, namespace);
   const responses = await Promise.all(
     sources.map(({ ref }) => readObjectsIntoCache(input.cluster, [ref], input.signal)),
   );

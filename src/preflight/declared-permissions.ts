@@ -3,10 +3,10 @@
 import { listCopyPermissions } from '../kube/objects/copied-kinds.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { BASE_PERMISSIONS } from '../kube/objects/rbac.ts';
-import { findRouterForChoice } from './choose-route.ts';
+import { findRouterNamedByRouteInput } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { listLoadTestPermissions } from './load.ts';
-import { listBypassCheckPermissions } from './path-kinds.ts';
+import { listPermissionsToDetectBypassingRoutes } from './path-kinds.ts';
 import { listClusterCheckPermissions } from './run-rules.ts';
 import { listSmokeTestPermissions } from './smoke.ts';
 import { listNamedRoutePermissions } from './target-permissions.ts';
@@ -23,12 +23,12 @@ export const listDeclaredPermissions = (input: PreflightContext): readonly Permi
   ];
   // The router's RBAC permissions can be listed only if `route` names the router. Otherwise they are checked after
   // route discovery.
-  const namedRouter = findRouterForChoice(routers, spec.route);
+  const namedRouter = findRouterNamedByRouteInput(routers, spec.route);
   if (namedRouter !== null) permissions.push(...listNamedRoutePermissions(namedRouter, spec.route));
   permissions.push(...sourcePermissions);
   if (spec.watchdog !== null && watchdog !== null) permissions.push(...watchdog.permissions);
   permissions.push(...listClusterCheckPermissions(checks));
   if (spec.manifest !== null) permissions.push(...REFERENCE_PERMISSIONS);
-  permissions.push(...listBypassCheckPermissions(paths));
+  permissions.push(...listPermissionsToDetectBypassingRoutes(paths));
   return permissions;
 };

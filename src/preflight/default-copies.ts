@@ -14,7 +14,7 @@ import { findDeniedPermissions } from './rbac.ts';
 const OPT_IN_COPY_KINDS: readonly CopiedKind[] = ['ApisixUpstream'];
 
 /** True if the namespace has objects of this kind, and RBAC allows creating and deleting copies. */
-const canCopyKind = async (
+const canCopyKindForCanary = async (
   cluster: Cluster,
   kind: CopiedKind,
   namespace: string,
@@ -38,8 +38,10 @@ export const withDefaultPolicyCopies = async (
   signal: AbortSignal,
 ): Promise<WorkloadRequest> => {
   const kinds = listKindsCopiedByDefault(request);
-  const copyableFlags = await Promise.all(kinds.map((kind) => canCopyKind(cluster, kind, request.namespace, signal)));
-  return withCopiedKinds(
+  const copyableFlags = await Promise.all(
+    kinds.map((kind) => canCopyKindForCanary(cluster, kind, request.namespace, signal)),
+  );
+  return withKindsToCopyForCanary(
     request,
     kinds.filter((_, index) => copyableFlags[index]),
     allow,
@@ -49,7 +51,7 @@ export const withDefaultPolicyCopies = async (
 export const listKindsCopiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
   COPIED_KINDS.filter((kind) => !copy.includes(kind) && !OPT_IN_COPY_KINDS.includes(kind));
 
-export const withCopiedKinds = (
+export const withKindsToCopyForCanary = (
   request: WorkloadRequest,
   kinds: readonly CopiedKind[],
   allow: readonly string[],

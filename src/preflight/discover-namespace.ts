@@ -12,22 +12,28 @@ import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import { withInferredService } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { withDefaultPolicyCopies } from './default-copies.ts';
-import { checkEmptyNamespaceExists } from './validate-namespace.ts';
+import { checkNamespaceExistsIfListsAreEmpty } from './validate-namespace.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 
 /**
  * Reads the namespace's workloads, Services and policies. Also returns the workload's settings, completed with the
  * policy kinds to copy and the inferred Service.
  */
-export const discoverNamespace = async (
+export const discoverObjectsInNamespace = async (
   input: PreflightContext,
 ): Promise<Result<{ readonly request: WorkloadRequest; readonly cache: ObjectCache }, Finding>> => {
   const { spec, cluster, namespace, signal } = input;
   const request = await withDefaultPolicyCopies(cluster, buildWorkloadRequest(input), spec.surroundings.allow, signal);
-  const discovery = await readNamespaceWhenSettled(input, request);
+  const discovery = await readNamespaceUntilTransientErrorsClear(input, request);
   if (discovery.kind === 'failed') return problem(toApiErrorFinding(discovery.problem, discovery.what, cluster.server));
   const { cache } = discovery;
-  const namespaceFinding = await checkEmptyNamespaceExists(cluster, cache, namespace, signal, spec.manifest !== null);
+  const namespaceFinding = await checkNamespaceExistsIfListsAreEmpty(
+    cluster,
+    cache,
+    namespace,
+    signal,
+    spec.manifest !== null,
+  );
   if (namespaceFinding !== null) return problem(namespaceFinding);
   return ok({ request: await withInferredService(input, request, cache), cache });
 };
@@ -59,7 +65,7 @@ const findTransientError = (cache: ObjectCache, workload: Workload, request: Wor
  * Reads the namespace, waiting until stable's new pods are ready and terminating objects are gone. Otherwise a release
  * that follows a scale-up, a node change or another release would need a manual re-run.
  */
-export const readNamespaceWhenSettled = async (
+export const readNamespaceUntilTransientErrorsClear = async (
   { cluster, workload, signal, clock, log }: DiscoveryInput,
   request: WorkloadRequest,
 ): Promise<DiscoveryResult> => {

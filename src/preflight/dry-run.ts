@@ -2,7 +2,7 @@
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { listChangedPaths } from '../kube/objects/changed-paths.ts';
-import { createFencingGuard, type FencingGuard } from '../kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens, type FencingGuard } from '../kube/objects/fencing-tokens.ts';
 import { buildAddOperation } from '../kube/objects/json-patch.ts';
 import {
   formatObjectRef,
@@ -14,13 +14,13 @@ import {
 } from '../kube/objects/objects.ts';
 import type { Plan, Target } from '../model/plan.ts';
 import type { WorkloadStage } from '../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../model/traffic.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
-import { buildClaimRequest, withoutFencingTokenTests } from '../rollout/reconciler/fencing.ts';
+import { buildTakeOwnershipPatch, withoutFencingTokenTests } from '../rollout/reconciler/fencing.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { listRouterCreatedRefs, selectDryRunnableRequests } from '../rollout/reconciler/router-objects.ts';
 import { buildWatchdogDryRunRequests } from '../rollout/reconciler/watchdog.ts';
@@ -42,7 +42,7 @@ export interface DryRunInput {
   readonly plan: Plan;
 }
 
-const listWorkloadStages = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] => {
+const listWorkloadOperationsToDryRun = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] => {
   const { updatesStable } = getWorkloadKind(target);
   const stages: WorkloadStage[] = [];
   if (target.autoscaler !== null) stages.push({ kind: 'hold-autoscaler' });
@@ -68,14 +68,14 @@ export const buildPlannedWrites = ({
   plan,
 }: DryRunInput): { readonly requests: readonly WriteRequest[]; readonly findings: readonly Finding[] } => {
   const { target, original, steps } = plan;
-  const results = listWorkloadStages(plan).map((stage) => workload.planStage(seen, target, stage, guard));
+  const results = listWorkloadOperationsToDryRun(plan).map((stage) => workload.planStage(seen, target, stage, guard));
   // With `route: selector`, which switches the Service's selector, nothing is written at weight 0. The dry run
   // therefore uses the last step instead of the first.
   const step = target.selectors === undefined ? steps[0] : steps.at(-1);
   // If traffic is split by pod count, no weight is dry-run. Setting one would scale the canary Deployment, which does
   // not exist yet.
   if (plan.abilities.unit !== 'pods' && step !== undefined) {
-    const traffic = { ...toWeightOnlyTraffic(step.weight), cohort: target.preview?.cohort ?? null };
+    const traffic = { ...buildTrafficSplitFromWeight(step.weight), cohort: target.preview?.cohort ?? null };
     results.push(router.planTraffic(seen, target, traffic, guard, original));
   }
   const writes: WriteRequest[] = [];
@@ -85,7 +85,7 @@ export const buildPlannedWrites = ({
     else findings.push(createFinding('route-write-impossible', 'plan', result.problem));
   }
   const claims = [...target.routes, ...workload.listFencedObjects(target)]
-    .map((ref) => buildClaimRequest(seen, ref, [guard.holder, guard.wayBack]))
+    .map((ref) => buildTakeOwnershipPatch(seen, ref, [guard.holder, guard.wayBack]))
     .filter((request) => request !== null);
   const requests = [
     ...claims,
@@ -103,7 +103,7 @@ export const checkWritesAreAdmitted = async (
   cache: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment, rolloutId } = plan.target;
-  const guard = createFencingGuard(namespace, deployment, DRY_RUN_TOKEN, rolloutId);
+  const guard = createRolloutFencingTokens(namespace, deployment, DRY_RUN_TOKEN, rolloutId);
   const findings = await dryRunPlannedWrites({ cluster, router, workload, watchdog, guard, seen: cache, plan }, signal);
   return findings.map((finding) => withManifestLocationAdvice(finding, spec.manifest));
 };
@@ -142,7 +142,7 @@ const sendDryRunRequests = async (
   // was admitted then, it is not sent again.
   const isPodAdmitted = getCachedObject(input.seen, pod.ref) !== null;
   const sentRequests = requests.map((request) =>
-    withAnnotationsMap(withoutFencingTokenTests(request, input), input.seen),
+    withEmptyAnnotationsAddedFirst(withoutFencingTokenTests(request, input), input.seen),
   );
   if (!isPodAdmitted) sentRequests.push(pod);
   const responses = await Promise.all(
@@ -169,7 +169,7 @@ const sendDryRunRequests = async (
  * Makes a dry-run patch create `metadata.annotations` first, if it adds an annotation to an object that has none. A
  * real rollout does not need this, because it has already written its ownership annotations.
  */
-const withAnnotationsMap = (request: WriteRequest, cache: ObjectCache): WriteRequest => {
+const withEmptyAnnotationsAddedFirst = (request: WriteRequest, cache: ObjectCache): WriteRequest => {
   const annotationsPath = '/metadata/annotations';
   const object = getCachedObject(cache, request.ref);
   if (!Array.isArray(request.body) || object === null || object.metadata.annotations !== undefined) return request;
@@ -258,7 +258,7 @@ export const listWrittenFields = (request: WriteRequest): readonly string[] => {
     return [
       ...new Set(
         operations
-          .filter((operation) => !isAuxiliaryPatchOperation(operation))
+          .filter((operation) => !isPatchOperationHiddenFromPlan(operation))
           .flatMap((operation) => listPatchedPaths(operation, operations)),
       ),
     ];
@@ -287,7 +287,7 @@ const listPatchedPaths = (operation: UnknownRecord, operations: readonly Unknown
  * True for JSON Patch operations that the plan does not report: `test` operations, and empty annotation or label maps
  * that exist only to hold later keys.
  */
-const isAuxiliaryPatchOperation = (operation: Readonly<Record<string, unknown>>): boolean =>
+const isPatchOperationHiddenFromPlan = (operation: Readonly<Record<string, unknown>>): boolean =>
   operation['op'] === 'test' || /^\/metadata\/(annotations|labels)$/.test(String(operation['path']));
 
 /** Formats the JSON Pointer `/spec/containers/0/image` as `spec.containers[0].image`. */
@@ -311,7 +311,7 @@ interface SamplePodInput {
  * Dry-runs a sample canary pod, and adds the pod that the API server returns to the cache. A rejection is ignored here,
  * because the later dry run of all writes sends the pod again and reports the error.
  */
-export const withSamplePod = async (
+export const addDryRunCanaryPodToCache = async (
   { cluster, workload, signal }: SamplePodInput,
   target: Target,
   cache: ObjectCache,

@@ -28,7 +28,7 @@ export const checkFirstRelease = async (
     ...firstRelease.findings,
     ...downgradeAllowedErrors(await checkAppAlreadyRunning(input, firstRelease.request.deployment, template), allow),
     ...(await checkPodTemplate(input, template)),
-    ...(await dryRunSamplePod(input, firstRelease, template)).map((podFinding) =>
+    ...(await dryRunPodOfNewDeployment(input, firstRelease, template)).map((podFinding) =>
       withManifestLocationAdvice(podFinding, input.spec.manifest),
     ),
   ];
@@ -39,7 +39,7 @@ export const checkFirstRelease = async (
  * Dry-runs a pod of the new Deployment. The API server accepts a Deployment even if admission would reject its pods, so
  * a dry run of the Deployment alone would miss that error.
  */
-const dryRunSamplePod = async (
+const dryRunPodOfNewDeployment = async (
   { cluster, namespace, signal }: TemplateCheckInput,
   { request }: Omit<PreparedFirstRelease, 'kind'>,
   template: Json,

@@ -17,7 +17,7 @@ import {
 } from '../kube/objects/objects.ts';
 import { parseServiceHost, type ServiceHost } from '../kube/objects/service-host.ts';
 import type { Target, UnroutedTarget } from '../model/plan.ts';
-import { findCoarseFirstWeightProblem, suggestReplicaWeights } from '../model/pod-share.ts';
+import { explainTooFewPodsForFirstWeight, suggestReplicaWeights } from '../model/pod-share.ts';
 import type { Spec } from '../model/spec.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -25,7 +25,7 @@ import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
 import type { Workload } from '../ports/workload.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
-import { withRoutes } from './choose-route.ts';
+import { withChosenRoutes } from './choose-route.ts';
 import type { RouteSelection } from './find-route.ts';
 import { runClusterChecks } from './run-rules.ts';
 
@@ -52,7 +52,7 @@ export const checkRouteToConflictingService = async (
     getWorkloadKind(unroutedTarget).canary === 'borrowed'
   )
     return [];
-  const target = withRoutes(unroutedTarget, selection);
+  const target = withChosenRoutes(unroutedTarget, selection);
   const readResult = await readObjectsIntoCache(cluster, selection.router.listReads(target), signal);
   if (readResult.kind === 'failed') return [];
   return selection.router
@@ -102,7 +102,7 @@ const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps
       limits.push('For blue-green without a router, set `route: selector` and remove `weights`.');
     limits.push('With `replicas`, no version gets all traffic, so remove `strategy: blue-green` and weight 100.');
   }
-  const isTooFine = podCount > 0 && findCoarseFirstWeightProblem(steps[0]?.weight || ALL_TRAFFIC, podCount) !== null;
+  const isTooFine = podCount > 0 && explainTooFewPodsForFirstWeight(steps[0]?.weight || ALL_TRAFFIC, podCount) !== null;
   if (isTooFine)
     limits.push(
       `With \`replicas\` and ${podCount === 1 ? 'one pod' : `${podCount} pods`}, also set ${suggestReplicaWeights(podCount)}.`,
@@ -118,7 +118,7 @@ const countStableReplicas = (discoveryCache: ObjectCache, namespace: string, nam
 };
 
 /** Explains why no route was chosen. Returns nothing if the cause is an ambiguous Service that was already reported. */
-export const explainRouteFailure = (
+export const explainWhyNoRouteWasChosen = (
   routeFinding: Finding,
   { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
   service: string | null,

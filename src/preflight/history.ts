@@ -47,7 +47,7 @@ export const readMetricHistory = async (
       );
     }
     progress = progress.map((queryProgress) =>
-      queryProgress.needsOlderChunk ? withOlderChunk(queryProgress, chunkSamples) : queryProgress,
+      queryProgress.needsOlderChunk ? prependOlderHistoryChunk(queryProgress, chunkSamples) : queryProgress,
     );
   }
   return progress.map(
@@ -87,33 +87,37 @@ const buildUnreachableSample = ({ metric, arm }: HistoryQuery, message: string):
   retryAfterMs: null,
 });
 
-const withOlderChunk = ({ query, sample }: QueryProgress, chunkSamples: readonly Sample[]): QueryProgress => {
+const prependOlderHistoryChunk = ({ query, sample }: QueryProgress, chunkSamples: readonly Sample[]): QueryProgress => {
   const older = chunkSamples.find(({ metric, arm }) => metric === query.metric && arm === query.arm);
   if (older === undefined) return { query, sample, needsOlderChunk: false };
-  if (sample === null) return { query, sample: older, needsOlderChunk: hasPoints(older) };
-  const joined = joinSamples(older, sample);
+  if (sample === null) return { query, sample: older, needsOlderChunk: isCounterOrHistogramSample(older) };
+  const joined = joinConsecutiveMetricSamples(older, sample);
   return joined === null ? { query, sample, needsOlderChunk: false } : { query, sample: joined, needsOlderChunk: true };
 };
 
-const hasPoints = ({ kind }: Sample): boolean => kind === 'counters' || kind === 'buckets';
+const isCounterOrHistogramSample = ({ kind }: Sample): boolean => kind === 'counters' || kind === 'buckets';
 
 /** Joins two consecutive samples of a query. Returns null if the older sample has no points of the same kind. */
-const joinSamples = (older: Sample, newer: Sample): Sample | null => {
+const joinConsecutiveMetricSamples = (older: Sample, newer: Sample): Sample | null => {
   if (older.kind === 'counters' && newer.kind === 'counters')
     return {
       ...newer,
-      requests: joinSeries(older.requests, newer.requests, getSeriesKey),
-      failures: joinSeries(older.failures, newer.failures, getSeriesKey),
+      requests: joinOlderAndNewerSeries(older.requests, newer.requests, getSeriesKey),
+      failures: joinOlderAndNewerSeries(older.failures, newer.failures, getSeriesKey),
     };
   if (older.kind === 'buckets' && newer.kind === 'buckets')
-    return { ...newer, buckets: joinSeries(older.buckets, newer.buckets, getBucketSeriesKey) };
+    return { ...newer, buckets: joinOlderAndNewerSeries(older.buckets, newer.buckets, getBucketSeriesKey) };
   return null;
 };
 
 const getSeriesKey = ({ id }: Series): string => id;
 const getBucketSeriesKey = ({ id, bound }: BucketSeries): string => `${bound} ${id}`;
 
-const joinSeries = <T extends Series>(older: readonly T[], newer: readonly T[], getKey: (series: T) => string): T[] => {
+const joinOlderAndNewerSeries = <T extends Series>(
+  older: readonly T[],
+  newer: readonly T[],
+  getKey: (series: T) => string,
+): T[] => {
   const olderByKey = new Map(older.map((series) => [getKey(series), series]));
   const joined = newer.map((series) => {
     const olderSeries = olderByKey.get(getKey(series));

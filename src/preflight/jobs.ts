@@ -27,7 +27,10 @@ interface JobCheckInput {
 }
 
 /** Dry-runs each Job in `checks`. `command: rollback` skips a Job that cannot run. */
-export const withCheckJobs = async (input: JobCheckInput, preflight: PreflightResult): Promise<PreflightResult> => {
+export const validateAndPlanCheckJobs = async (
+  input: JobCheckInput,
+  preflight: PreflightResult,
+): Promise<PreflightResult> => {
   const { jobs = [], command, surroundings } = input.spec;
   if (preflight.kind !== 'ready' || jobs.length === 0) return preflight;
   const findingsByJob = await Promise.all(jobs.map((job) => validateCheckJob(input, preflight, job)));

@@ -111,7 +111,7 @@ const sendTrialRequestsToStable = async (
   return (await Promise.all(trials)).flat();
 };
 
-const describeTrialFailure = ({ request, response }: LoadTrial): string | null => {
+const describeFailedTrialRequest = ({ request, response }: LoadTrial): string | null => {
   const error = response.kind === 'unsent' ? response.why : describeLoadResponseError(request, response);
   return error === null ? null : `${formatLoadRequest(request)}: ${error}`;
 };
@@ -148,7 +148,7 @@ export const checkLoadRequests = async (
   }
   const findings: Finding[] = [];
   const trials = await sendTrialRequestsToStable(input, target, load, cache);
-  const failures = trials.map(describeTrialFailure).filter((failure) => failure !== null);
+  const failures = trials.map(describeFailedTrialRequest).filter((failure) => failure !== null);
   if (failures.length > 0) {
     const message = `Requests in \`load\` fail on stable: ${failures.join('; ')}.`;
     const advice =

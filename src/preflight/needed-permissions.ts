@@ -25,16 +25,21 @@ import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { WorkloadRequest } from '../ports/workload.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { chooseRouteForWorkload, findRouterForChoice, withInferredService, withRoutes } from './choose-route.ts';
-import { listKindsCopiedByDefault, withCopiedKinds } from './default-copies.ts';
+import {
+  chooseRouteForWorkload,
+  findRouterNamedByRouteInput,
+  withChosenRoutes,
+  withInferredService,
+} from './choose-route.ts';
+import { listKindsCopiedByDefault, withKindsToCopyForCanary } from './default-copies.ts';
 import type { RouteSelection } from './find-route.ts';
 import { formatGroupResource } from './path-kinds.ts';
-import { withPreviewAndMirror } from './preview.ts';
+import { applyPreviewMirrorAndStickyInputs } from './preview.ts';
 import {
+  listAutoscalerAndPolicyCopyPermissions,
   listNamedRoutePermissions,
   listPreviewPermissions,
   listRoutePermissions,
-  listTargetPermissions,
 } from './target-permissions.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 
@@ -58,7 +63,7 @@ type Presence = 'none' | 'some' | 'unknown';
 
 type PresenceLookup = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>) => Presence;
 
-const discoverKindPresence = async (
+const discoverKindsPresentInNamespace = async (
   { cluster, namespace, signal }: PermissionDiscoveryInput,
   types: readonly ResourceKind[],
 ): Promise<PresenceLookup> => {
@@ -87,7 +92,7 @@ interface DiscoveredTarget {
  * Discovers the workload and its route as far as the credentials allow. Errors are ignored here, because the pre-flight
  * checks report them.
  */
-export const discoverTarget = async (
+export const discoverWorkloadAndRoute = async (
   input: PermissionDiscoveryInput,
   initialRequest: WorkloadRequest,
 ): Promise<DiscoveredTarget> => {
@@ -107,9 +112,10 @@ export const discoverTarget = async (
   const resolvedTarget = router.bySubsets
     ? workload.resolve(readResult.cache, { ...request, bySubsets: true }).target
     : initialTarget;
-  const targetWithPreview = resolvedTarget && withPreviewAndMirror(resolvedTarget, spec, router, input.routers).target;
+  const targetWithPreview =
+    resolvedTarget && applyPreviewMirrorAndStickyInputs(resolvedTarget, spec, router, input.routers).target;
   return {
-    target: targetWithPreview && withRoutes(targetWithPreview, route.value),
+    target: targetWithPreview && withChosenRoutes(targetWithPreview, route.value),
     chosen: route.value,
     seen: readResult.cache,
   };
@@ -134,7 +140,7 @@ const listPossibleRoutePermissions = (
   { chosen }: DiscoveredTarget,
   getPresence: PresenceLookup,
 ): readonly Permission[] => {
-  const namedRouter = findRouterForChoice(routers, spec.route);
+  const namedRouter = findRouterNamedByRouteInput(routers, spec.route);
   const routePrefixes = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
   if (namedRouter !== null)
     return [
@@ -230,7 +236,7 @@ const listMetricsProviderPermissions = ({ sourcePermissions }: PermissionDiscove
     .map((permission) => toConditionalPermission(permission, `if the runner cannot reach pod IPs: ${permission.why}`));
 
 /** Drops optional permissions on kinds that the cluster does not serve, to keep the Role short. */
-const withoutUnservedKinds = async (
+const withoutPermissionsForUnservedKinds = async (
   { cluster, signal }: PermissionDiscoveryInput,
   permissions: readonly Permission[],
 ): Promise<readonly Permission[]> => {
@@ -299,13 +305,17 @@ export const discoverNeededPermissions = async (
     ...AUTOSCALERS.map(({ type }) => type),
     ...controllers.map(({ kind }) => kind),
   ];
-  if (findRouterForChoice(routers, spec.route) === null) types.push(...routers.flatMap((router) => router.kinds));
-  const getPresence = await discoverKindPresence(input, types);
+  if (findRouterNamedByRouteInput(routers, spec.route) === null)
+    types.push(...routers.flatMap((router) => router.kinds));
+  const getPresence = await discoverKindsPresentInNamespace(input, types);
   const presentKinds = kinds.filter((kind) => getPresence(COPIED_RESOURCE_KINDS[kind]) === 'some');
-  const discovered = await discoverTarget(input, withCopiedKinds(request, presentKinds, spec.surroundings.allow));
+  const discovered = await discoverWorkloadAndRoute(
+    input,
+    withKindsToCopyForCanary(request, presentKinds, spec.surroundings.allow),
+  );
   const routeRbac = listPossibleRoutePermissions(input, discovered, getPresence);
   const permissions = [...declaredPermissions, ...routeRbac];
-  if (discovered.target !== null) permissions.push(...listTargetPermissions(discovered.target));
+  if (discovered.target !== null) permissions.push(...listAutoscalerAndPolicyCopyPermissions(discovered.target));
   permissions.push(
     ...listPossibleAutoscalerPermissions(input, discovered, getPresence),
     ...listPolicyCopyPermissions(kinds, discovered, getPresence),
@@ -313,7 +323,7 @@ export const discoverNeededPermissions = async (
     ...listMetricsProviderPermissions(input),
   );
   return {
-    permissions: await withoutUnservedKinds(input, permissions),
+    permissions: await withoutPermissionsForUnservedKinds(input, permissions),
     watchdog: buildWatchdogRbacYaml(input, discovered, routeRbac),
   };
 };

@@ -53,7 +53,7 @@ export const checkUnreleasedManifestObjects = async (
  */
 const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectComparison[]): readonly Finding[] => {
   if (staleConfigs.length === 0) return [];
-  const message = `${formatTruncatedList(staleConfigs.map(formatComparedObject))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`;
+  const message = `${formatTruncatedList(staleConfigs.map(formatManifestObjectWithLine))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`;
   const advice =
     'Use `apply` instead of `manifest`, which gives the canary its own copy of the new content (docs/guides/apply.md).';
   return [createFinding('manifest-stale-config', file, message, advice)];
@@ -61,7 +61,7 @@ const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectCom
 
 const buildUnreleasedObjectFindings = (file: string, comparisons: readonly ObjectComparison[]): readonly Finding[] => {
   const listNamesByOutcome = (...outcomes: readonly ObjectComparison['outcome'][]): readonly string[] =>
-    comparisons.filter(({ outcome }) => outcomes.includes(outcome)).map(formatComparedObject);
+    comparisons.filter(({ outcome }) => outcomes.includes(outcome)).map(formatManifestObjectWithLine);
   const changedNames = listNamesByOutcome('differs', 'missing');
   const uncomparedNames = listNamesByOutcome('unknown');
   if (changedNames.length + uncomparedNames.length === 0) return [];
@@ -125,7 +125,7 @@ const hasSameConfigMapData = (live: unknown, desired: unknown): boolean =>
   listPathsDifferingFromManifest(live ?? {}, desired ?? {}, '').length === 0 &&
   listPathsDifferingFromManifest(desired ?? {}, live ?? {}, '').length === 0;
 
-const formatComparedObject = ({ object: { kind, name, line }, outcome }: ObjectComparison): string =>
+const formatManifestObjectWithLine = ({ object: { kind, name, line }, outcome }: ObjectComparison): string =>
   `${kind} ${name} (line ${line}${outcome === 'missing' ? ', does not exist' : ''})`;
 
 const formatTruncatedList = (names: readonly string[]): string =>

@@ -11,14 +11,14 @@ interface RouterKind {
   readonly word: string | null;
 }
 
-const getRoutePrefix = ({ aliases, kind }: SupportedRouteKind): string => aliases[0] ?? kind.toLowerCase();
+const getRouteInputKindAlias = ({ aliases, kind }: SupportedRouteKind): string => aliases[0] ?? kind.toLowerCase();
 
-const listRouterKinds = (router: TrafficRouter): readonly RouterKind[] => [
-  ...router.kinds.map((kind) => ({ router, kind, word: getRoutePrefix(kind) })),
+const listRouteKindsOfRouter = (router: TrafficRouter): readonly RouterKind[] => [
+  ...router.kinds.map((kind) => ({ router, kind, word: getRouteInputKindAlias(kind) })),
   ...(router.unsplit ?? []).map((kind) => ({ router, kind, word: null })),
 ];
 
-const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): TrafficPathKind => ({
+const toServedRouteKind = ({ router, kind, word }: RouterKind, apiVersion: string): TrafficPathKind => ({
   type: { apiVersion, kind: kind.kind, plural: kind.plural },
   router: router.name,
   word,
@@ -32,36 +32,36 @@ const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): Tra
  * discovery failed, `servedVersions` is null and every kind is returned. Later list requests then show which kinds
  * exist.
  */
-export const selectServedPathKinds = (
+export const selectServedRouteKinds = (
   routers: readonly TrafficRouter[],
   servedVersions: readonly (readonly string[])[] | null,
 ): readonly TrafficPathKind[] => {
-  const routerKinds = routers.flatMap(listRouterKinds);
+  const routerKinds = routers.flatMap(listRouteKindsOfRouter);
   if (servedVersions === null)
-    return routerKinds.map((routerKind) => toPathKind(routerKind, routerKind.kind.apiVersion));
+    return routerKinds.map((routerKind) => toServedRouteKind(routerKind, routerKind.kind.apiVersion));
   const paths: TrafficPathKind[] = [];
   for (const [index, routerKind] of routerKinds.entries()) {
     const kindVersions = servedVersions[index] ?? [];
     const supportedVersions = routerKind.kind.versions.map((version) => `${getApiGroup(routerKind.kind)}/${version}`);
     const apiVersion = supportedVersions.find((version) => kindVersions.includes(version)) ?? kindVersions[0];
-    if (apiVersion !== undefined) paths.push(toPathKind(routerKind, apiVersion));
+    if (apiVersion !== undefined) paths.push(toServedRouteKind(routerKind, apiVersion));
   }
   return paths;
 };
 
 /** Discovers all route kinds in one call, so that only the kinds that the cluster serves are listed later. */
-export const discoverPathKinds = async (
+export const discoverServedRouteKinds = async (
   cluster: Cluster,
   routers: readonly TrafficRouter[],
   signal: AbortSignal,
 ): Promise<readonly TrafficPathKind[]> => {
-  const kinds = routers.flatMap(listRouterKinds).map(({ kind }) => kind);
+  const kinds = routers.flatMap(listRouteKindsOfRouter).map(({ kind }) => kind);
   const response = await cluster.discover(kinds, signal);
-  return selectServedPathKinds(routers, response.kind === 'ok' ? response.value : null);
+  return selectServedRouteKinds(routers, response.kind === 'ok' ? response.value : null);
 };
 
 /** Requests the `list` permission only for route kinds that the cluster serves, to keep the printed Role short. */
-export const listBypassCheckPermissions = (paths: readonly TrafficPathKind[]): readonly Permission[] =>
+export const listPermissionsToDetectBypassingRoutes = (paths: readonly TrafficPathKind[]): readonly Permission[] =>
   paths.map(({ type }) => ({
     group: getApiGroup(type),
     resource: type.plural,

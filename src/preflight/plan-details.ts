@@ -1,5 +1,5 @@
 import { buildPlanForecast } from '../analysis/forecast.ts';
-import { createFencingGuard } from '../kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -37,9 +37,14 @@ const FORECAST_HISTORY_MS: Ms = 3 * 3_600_000;
  * object that would change. Reading stable's past metrics for the forecast takes at most 20s and never fails the plan.
  */
 export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDetailsInput): Promise<PlanDetails> => {
-  const forecast = await readForecast(preflight, input);
+  const forecast = await buildForecastFromStableHistory(preflight, input);
   const { plan, findings, router, seen, permissions } = preflight;
-  const guard = createFencingGuard(plan.target.namespace, plan.target.deployment, 'plan', plan.target.rolloutId);
+  const guard = createRolloutFencingTokens(
+    plan.target.namespace,
+    plan.target.deployment,
+    'plan',
+    plan.target.rolloutId,
+  );
   const { requests } = buildPlannedWrites({ ...input, router, guard, seen, plan });
   const routerFields = router.listWrittenFields(seen, plan.target);
   return {
@@ -67,7 +72,10 @@ export interface PlanDetailsInput {
   readonly signal: AbortSignal;
 }
 
-const readForecast = async ({ plan, seen }: ReadyPreflight, input: PlanDetailsInput): Promise<Forecast | null> => {
+const buildForecastFromStableHistory = async (
+  { plan, seen }: ReadyPreflight,
+  input: PlanDetailsInput,
+): Promise<Forecast | null> => {
   const { source, workload, now, signal } = input;
   const queries = bindMetricQueries(plan.metrics, workload, seen, plan.target, {
     windowMs: FORECAST_HISTORY_MS,

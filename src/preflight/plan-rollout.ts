@@ -1,18 +1,18 @@
 // Gathers the cluster state and metrics that the rollout plan is built from.
 
 import { createFinding, type Finding } from '../findings/finding.ts';
-import { createFencingGuard } from '../kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
 import { getCachedObject, isListRef, type ObjectCache, type ObjectRef, toCacheKey } from '../kube/objects/objects.ts';
-import { getSelfHealWaitMs, listRouteOwners } from '../kube/objects/owner.ts';
+import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../kube/objects/owner.ts';
 import type { Plan, RunInfo, Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
 import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
-import { listPollRefs } from '../rollout/reconciler/observe.ts';
-import { isRouteInChart } from './chart.ts';
+import { listObjectsToPoll } from '../rollout/reconciler/observe.ts';
+import { isRouteOrAutoscalerInHelmChart } from './chart.ts';
 import type { PreflightContext } from './context.ts';
-import { DRY_RUN_TOKEN, withSamplePod } from './dry-run.ts';
+import { addDryRunCanaryPodToCache, DRY_RUN_TOKEN } from './dry-run.ts';
 import { planLoadTest } from './load.ts';
 import { planSmokeTests } from './smoke.ts';
 import { type MetricsCheckResult, validateMetrics } from './validate-metrics.ts';
@@ -40,7 +40,7 @@ export const planRollout = async (
   const [metrics, granularity, cacheWithSamplePod] = await Promise.all([
     validateMetrics(input, target, cache),
     resolveWeightGranularity(input, router, target, cache),
-    withSamplePod(input, target, cache),
+    addDryRunCanaryPodToCache(input, target, cache),
   ]);
   const routerWithGranularity = { ...router, abilities: granularity.abilities };
   const { plan, findings } = buildPlanFromCache(input, target, routerWithGranularity, cache, metrics);
@@ -66,8 +66,8 @@ const buildPlanFromCache = (
         createFinding('stable-deleted', target.deployment, 'The Deployment was deleted during the pre-flight checks.'),
       ],
     };
-  const lightReads = listPollRefs(
-    { router, workload, guard: createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, '') },
+  const lightReads = listObjectsToPoll(
+    { router, workload, guard: createRolloutFencingTokens(target.namespace, target.deployment, DRY_RUN_TOKEN, '') },
     { target },
     'light',
   );
@@ -75,10 +75,10 @@ const buildPlanFromCache = (
     target,
     run,
     abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
-    yieldsToHelm: isRouteInChart({ spec, target, fields: router.listWrittenFields(cache, target) }),
+    yieldsToHelm: isRouteOrAutoscalerInHelmChart({ spec, target, fields: router.listWrittenFields(cache, target) }),
     settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
     revertMs: getSelfHealWaitMs(
-      listRouteOwners(cache, target.routes, router.listWrittenFields(cache, target)).map(({ owner }) => owner),
+      listGitOpsOwnersOfRoutes(cache, target.routes, router.listWrittenFields(cache, target)).map(({ owner }) => owner),
     ),
     // Stable's replica count is capped at the `minReplicas` that the rollout sets on the autoscaler. Pods above that
     // number were added after the autoscaler was read, and it may remove them again.

@@ -10,22 +10,27 @@ import { checkSuspectImageNames } from '../rules/cluster/manifest-pods.ts';
 import { checkMetricsConfigured } from '../rules/metrics/no-metrics.ts';
 import type { PreflightContext, PreflightInput } from './context.ts';
 import { listDeclaredPermissions } from './declared-permissions.ts';
-import { discoverNamespace } from './discover-namespace.ts';
+import { discoverObjectsInNamespace } from './discover-namespace.ts';
 import { checkWritesAreAdmitted } from './dry-run.ts';
 import { checkFirstRelease } from './first-release.ts';
 import { checkLoadRequests } from './load.ts';
 import { discoverNeededPermissions, type NeededPermissions } from './needed-permissions.ts';
 import { checkChangedManifestObjects } from './other-resources.ts';
-import { discoverPathKinds, withDiscoveryCache } from './path-kinds.ts';
+import { discoverServedRouteKinds, withDiscoveryCache } from './path-kinds.ts';
 import { planRollout } from './plan-rollout.ts';
 import { checkRbacPermissions } from './rbac.ts';
-import { checkWorkloadNameIsFree, isWorkloadMissing, resolveRoutedTarget, resolveWorkload } from './resolve-target.ts';
-import { withCompleteRoleAdvice } from './role-advice.ts';
+import {
+  checkWorkloadNameIsFree,
+  isWorkloadOrServiceMissing,
+  resolveTargetWithRoute,
+  resolveWorkload,
+} from './resolve-target.ts';
+import { withCompleteRbacRoleInAdvice } from './role-advice.ts';
 import { runClusterChecks } from './run-rules.ts';
 import { runSmokeTestsOnStable } from './smoke.ts';
 import { checkPodTemplate } from './validate-references.ts';
 import { checkRoutesCanBeSplit, readRoutesAndWorkload } from './validate-routes.ts';
-import { completeManifestByDryRun } from './workload-request.ts';
+import { resolvePodTemplateByDryRun } from './workload-request.ts';
 
 export type PreflightResult =
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
@@ -60,18 +65,21 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   // needed, because parts of the plan are derived from warnings.
   const reject = async (findings: readonly Finding[]): Promise<PreflightResult> => ({
     kind: 'rejected',
-    findings: withoutAllowedWarnings(await withCompleteRoleAdvice(initialInput, findings, declaredPermissions), allow),
+    findings: withoutAllowedWarnings(
+      await withCompleteRbacRoleInAdvice(initialInput, findings, declaredPermissions),
+      allow,
+    ),
   });
 
   // 1. Check the RBAC permissions that the configuration needs, and read the namespace.
   const rbacFindings = await checkRbacPermissions(cluster, declaredPermissions, namespace, signal);
   if (hasErrors(rbacFindings)) return reject(rbacFindings);
-  const discovery = await discoverNamespace(initialInput);
+  const discovery = await discoverObjectsInNamespace(initialInput);
   if (!discovery.ok) return reject([discovery.problem]);
   const discoveryCache = discovery.value.cache;
 
   // 2. Compare the requested version with stable. A first release and an unchanged version need no rollout.
-  const manifest = await completeManifestByDryRun(initialInput, discovery.value.request, discoveryCache);
+  const manifest = await resolvePodTemplateByDryRun(initialInput, discovery.value.request, discoveryCache);
   const { request, creation } = manifest;
   if (creation !== null) {
     const nameConflicts = await checkWorkloadNameIsFree(initialInput, request, discoveryCache, creation.ref);
@@ -91,11 +99,12 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
 
   // 3. Find the Deployment and its Service. If either is missing, findings about routes would only be noise.
   const resolution = await resolveWorkload(initialInput, request, discoveryCache);
-  if (isWorkloadMissing(initialInput.spec, resolution)) return reject([...manifest.findings, ...resolution.findings]);
+  if (isWorkloadOrServiceMissing(initialInput.spec, resolution))
+    return reject([...manifest.findings, ...resolution.findings]);
 
   // 4. Choose the route, and check that its router and the RBAC permissions support this release.
   const workloadDiscovery = { request, cache: discoveryCache, resolution, manifestFindings: manifest.findings };
-  const routing = await resolveRoutedTarget(initialInput, workloadDiscovery, declaredPermissions);
+  const routing = await resolveTargetWithRoute(initialInput, workloadDiscovery, declaredPermissions);
   if (!routing.ok) return reject(routing.problem);
   const { spec, selection, permissions } = routing.value;
   const { router } = selection;
@@ -160,5 +169,11 @@ export const buildPreflightContext = async (rawInput: PreflightInput): Promise<P
     ({ appliesToAllWorkloads }) => workload === undefined || appliesToAllWorkloads === true,
   );
   const cluster = withDiscoveryCache(rawInput.cluster);
-  return { ...rawInput, cluster, routers, checks, paths: await discoverPathKinds(cluster, routers, rawInput.signal) };
+  return {
+    ...rawInput,
+    cluster,
+    routers,
+    checks,
+    paths: await discoverServedRouteKinds(cluster, routers, rawInput.signal),
+  };
 };

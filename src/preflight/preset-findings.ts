@@ -106,7 +106,11 @@ export const rejectAmbiguousCounters = (
   );
 };
 
-export const buildOneProtocolFinding = (spec: PresetSpec, { name }: PresetSummary, calls: 'http' | 'grpc'): Finding =>
+export const buildPresetCoversOneProtocolFinding = (
+  spec: PresetSpec,
+  { name }: PresetSummary,
+  calls: 'http' | 'grpc',
+): Finding =>
   createFinding(
     'preset-one-protocol',
     formatMetricLocation(spec),
@@ -114,7 +118,7 @@ export const buildOneProtocolFinding = (spec: PresetSpec, { name }: PresetSummar
     `Add a separate metric for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}.`,
   );
 
-export const buildNoLatencyFinding = (
+export const buildNoLatencyHistogramFinding = (
   spec: PresetSpec,
   { name, advice }: PresetSummary,
   { histogram }: PresetVariant,
@@ -147,7 +151,7 @@ export const rejectUnusablePreset = (
   const { preset } = miss;
   if (miss.kind === 'blended') {
     const message = `The \`${preset.name}\` preset cannot distinguish canary from stable here: ${miss.why}.`;
-    return rejectPreset('preset-cannot-separate', spec, message, getInseparablePresetAdvice(preset));
+    return rejectPreset('preset-cannot-separate', spec, message, getAdviceForPresetMixingVersions(preset));
   }
   const [noStatusReason] = miss.noStatusReasons;
   if (noStatusReason !== undefined) {
@@ -164,7 +168,7 @@ export const rejectUnusablePreset = (
   );
 };
 
-const getInseparablePresetAdvice = ({ kind, blended, advice }: Preset): string =>
+const getAdviceForPresetMixingVersions = ({ kind, blended, advice }: Preset): string =>
   blended === null && kind === 'router' ? "Use the pods' own metrics with `preset: http` or `preset: otel`." : advice;
 
 const formatCodeList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');

@@ -32,13 +32,15 @@ interface AlternativePodLabels {
   readonly anyCounterSelector: string;
 }
 
-const listStandardLabelVariants = ({ variants }: Preset): readonly PresetVariant[] =>
+const listPresetVariantsWithStandardPodLabels = ({ variants }: Preset): readonly PresetVariant[] =>
   variants.filter(({ requests }) => requests.includes(STANDARD_POD_MATCHERS));
 
 /** Lists the alternative labels under which the metrics provider may store stable's pods. */
 export const listAlternativePodLabels = (presets: readonly Preset[]): readonly AlternativePodLabels[] => {
   const names = [
-    ...new Set(presets.flatMap(listStandardLabelVariants).map(({ requests }) => getSelectorMetricName(requests))),
+    ...new Set(
+      presets.flatMap(listPresetVariantsWithStandardPodLabels).map(({ requests }) => getSelectorMetricName(requests)),
+    ),
   ];
   if (names.length === 0) return [];
   return ALTERNATIVE_POD_MATCHERS.map((pods) => ({
@@ -59,6 +61,6 @@ export const withAlternativePodLabels = (
     histogram: histogram?.replace(STANDARD_POD_MATCHERS, pods) ?? null,
   });
   return presets
-    .map((preset) => ({ ...preset, variants: listStandardLabelVariants(preset).map(relabelVariant) }))
+    .map((preset) => ({ ...preset, variants: listPresetVariantsWithStandardPodLabels(preset).map(relabelVariant) }))
     .filter(({ variants }) => variants.length > 0);
 };

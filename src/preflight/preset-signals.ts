@@ -1,6 +1,6 @@
 // Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
-import { listPodIntervals } from '../analysis/history.ts';
+import { listPodCountsPerScrapeInterval } from '../analysis/history.ts';
 import { listRequestSeries } from '../analysis/new-series.ts';
 import { sumRequestCounts } from '../analysis/overdispersion-estimate.ts';
 import { areRouteLabelsPaths, detectRouteLabels, isProbeRoute, readRouteFromLabels } from '../analysis/routes.ts';
@@ -8,7 +8,7 @@ import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../ana
 import type { EvidenceSpec } from '../analysis/verdict.ts';
 import type { PodProbe } from '../kube/objects/pod-probes.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
-import { type CountedProbe, isSignalEnabled, type Signals } from '../model/signals.ts';
+import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../model/signals.ts';
 import { isStatusCodeOrClass, isStatusLabel } from '../promql/statuses.ts';
 import type { Ms } from '../util/units.ts';
 
@@ -51,7 +51,7 @@ const sortRoutesByRequestCount = (series: readonly Series[], routeLabels: readon
  * labelled by URL path, a probe appears under its own path or not at all. If they are labelled by handler name, a probe
  * may appear under any name.
  */
-const selectCountedProbes = (
+const selectProbesCountedAsRequests = (
   podProbes: readonly PodProbe[],
   routeLabels: readonly string[],
   routes: readonly string[],
@@ -69,7 +69,7 @@ const selectCountedProbes = (
  * Fills in a preset metric's `signals` from stable's series: which labels hold the status, route and pod, and which
  * requests are health probes. `history` is null if the metrics provider keeps none.
  */
-export const withDetectedSignals = (
+export const withDetectedLabelsAndProbes = (
   metric: EvidenceSpec,
   { history, current }: { readonly history: Sample | null; readonly current: Sample | null },
   podProbes: readonly PodProbe[],
@@ -89,10 +89,14 @@ export const withDetectedSignals = (
     routeLabels,
     routes: trackedRoutes,
   };
-  if (podLabel === null || !isSignalEnabled(metric.signals, 'exclude-probes')) return { ...metric, signals };
+  if (podLabel === null || !isPresetCheckEnabled(metric.signals, 'exclude-probes')) return { ...metric, signals };
   const signalsWithProbes = {
     ...signals,
-    probes: selectProbesCountedByApp(usableHistory, signals, selectCountedProbes(podProbes, routeLabels, routes)),
+    probes: selectProbesCountedByApp(
+      usableHistory,
+      signals,
+      selectProbesCountedAsRequests(podProbes, routeLabels, routes),
+    ),
   };
   const areProbesSeparable = areRouteLabelsPaths(routeLabels) || routes.some(isProbeRoute);
   return {
@@ -107,7 +111,7 @@ export const withDetectedSignals = (
  * Adds stable's normal ratio of failed or slow requests. `history` must exclude health probes. `bounds` holds the
  * latency bucket bounds, or null for the error rate.
  */
-export const withStableBaseline = (
+export const withStableBaselineFailureRatio = (
   metric: EvidenceSpec,
   history: Sample | null,
   bounds: readonly (number | null)[],
@@ -115,7 +119,7 @@ export const withStableBaseline = (
   if (metric.signals === undefined || history === null) return metric;
   const baseline: number[] = [];
   for (const bound of bounds) {
-    const intervals = listPodIntervals(history, bound);
+    const intervals = listPodCountsPerScrapeInterval(history, bound);
     const overall = sumRequestCounts(intervals);
     if (overall.requests === 0) continue;
     const end = intervals.reduce((newest, { to }) => Math.max(newest, to), 0);

@@ -10,8 +10,8 @@ import { discoverAppCounters, type SeriesBrowser } from './app-counters.ts';
 import {
   AUTO_PRESET,
   buildAppCounterSelectedFinding,
-  buildNoLatencyFinding,
-  buildOneProtocolFinding,
+  buildNoLatencyHistogramFinding,
+  buildPresetCoversOneProtocolFinding,
   buildPresetSelectedFinding,
   formatMetricLocation,
   getSelectorMetricName,
@@ -99,7 +99,7 @@ const resolvePreset = async (
   }
   const misses = standardResult.problem;
   if (!isAuto) return rejectUnusablePreset(spec, presets, misses[0] ?? null);
-  const appResolution = await resolveFromAppCounters(spec, target, probe, browse);
+  const appResolution = await resolveAutoPresetFromAppCounters(spec, target, probe, browse);
   return appResolution ?? rejectAutoPreset(spec, misses);
 };
 
@@ -107,7 +107,7 @@ const resolvePreset = async (
  * Resolves `preset: auto` from the app's own counters if no preset matches. Returns null if stable's pods have no
  * counter with a status label.
  */
-const resolveFromAppCounters = async (
+const resolveAutoPresetFromAppCounters = async (
   spec: PresetSpec,
   target: Target,
   probe: MetricProbe,
@@ -154,12 +154,12 @@ const findPresetVariantWithData = async (
   target: Target,
   probe: MetricProbe,
 ): Promise<PresetMatch | PresetMiss | { readonly kind: 'query-failed'; readonly finding: Finding }> => {
-  const inseparableReason = explainInseparablePreset(preset, target);
+  const inseparableReason = explainWhyPresetMixesVersions(preset, target);
   // A preset that cannot distinguish canary from stable is normally reported at once. The exception is a preset without
   // per-version selectors that `preset: auto` tries. That one is reported only if the provider has its series.
   if (inseparableReason !== null && (spec.preset !== AUTO_PRESET || preset.variants.length > 0))
     return { kind: 'blended', preset, why: inseparableReason };
-  const variants = preset.variants.filter((variant) => explainUnsuitableVariant(variant, target) === null);
+  const variants = preset.variants.filter((variant) => explainUnsuitablePresetSelectors(variant, target) === null);
   const noStatusReasons: string[] = [];
   for (const variant of variants) {
     const probeResult = await probe(buildErrorRateMetric(spec, spec.name, variant, target));
@@ -183,14 +183,14 @@ const findPresetVariantWithData = async (
 /**
  * Explains why none of a preset's metrics can distinguish canary from stable for this target. Returns null if one can.
  */
-export const explainInseparablePreset = (preset: Preset, target: Target): string | null => {
+export const explainWhyPresetMixesVersions = (preset: Preset, target: Target): string | null => {
   if (preset.variants.length === 0)
     return preset.blended?.why ?? `${preset.title} does not break down its metrics by version`;
-  const reasons = preset.variants.map((variant) => explainUnsuitableVariant(variant, target));
+  const reasons = preset.variants.map((variant) => explainUnsuitablePresetSelectors(variant, target));
   return reasons.includes(null) ? null : [...new Set(reasons)].join('; ');
 };
 
-const explainUnsuitableVariant = (variant: PresetVariant, target: Target): string | null => {
+const explainUnsuitablePresetSelectors = (variant: PresetVariant, target: Target): string | null => {
   const placeholders = findPlaceholders(variant.requests).map(({ name }) => name);
   const isByService = !placeholders.includes('pods') && !placeholders.includes('deployment');
   if (isByService && target.subsets !== undefined)
@@ -230,13 +230,13 @@ const buildPresetMetrics = async (
   const notes: Finding[] = [];
   if (spec.preset === AUTO_PRESET) notes.push(selectionFinding);
   if (detectRouteProtocols(target) === 'both' && variant.calls !== 'any')
-    notes.push(buildOneProtocolFinding(spec, preset, variant.calls));
+    notes.push(buildPresetCoversOneProtocolFinding(spec, preset, variant.calls));
   if (latency !== null && probeResult.value) {
     const metrics = [buildErrorRateMetric(spec, `${name}: failures`, variant, target), latency];
     return { metrics, findings: notes, isUnreachable: false };
   }
   const metrics = [buildErrorRateMetric(spec, name, variant, target)];
-  return { metrics, findings: [...notes, buildNoLatencyFinding(spec, preset, variant)], isUnreachable: false };
+  return { metrics, findings: [...notes, buildNoLatencyHistogramFinding(spec, preset, variant)], isUnreachable: false };
 };
 
 /**

@@ -2,7 +2,7 @@
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
-import { describeCohort, SHELL_SAFE_ADDRESS_PATTERN } from '../model/cohort-text.ts';
+import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../model/cohort-text.ts';
 import type { Target, UnroutedTarget } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
 import type { Cohort } from '../model/traffic.ts';
@@ -15,24 +15,24 @@ type SpecWithMetrics = { readonly metrics: readonly unknown[] };
 
 const PREVIEW_INPUT = 'preview';
 
-const formatSupportingRouters = (routers: readonly TrafficRouter[], { kind }: Cohort): string =>
+const formatRoutersWithHeaderOrCookieMatch = (routers: readonly TrafficRouter[], { kind }: Cohort): string =>
   routers
     .filter(({ abilities }) => abilities[kind])
     .map(({ name }) => `\`${name}\``)
     .join(', ');
 
 /** Reports that canary pods would also serve the testers, whose requests would then influence the canary analysis. */
-const buildPreviewCountedFinding = (cohort: Cohort, reason: string): Finding =>
+const buildPreviewSkewsAnalysisFinding = (cohort: Cohort, reason: string): Finding =>
   createFinding(
     'preview-counted',
     PREVIEW_INPUT,
-    `${reason}, so canary pods would serve requests with ${describeCohort(cohort)}, and those requests would count in the canary analysis.`,
+    `${reason}, so canary pods would serve requests with ${describeRoutingHeaderOrCookie(cohort)}, and those requests would count in the canary analysis.`,
     'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
     { allow: 'counted-preview' },
   );
 
 /** Adapts the target's preview to the router's capabilities, and reports an unsupported `preview` or `match`. */
-const configurePreview = (
+const applyPreviewOrMatchInput = (
   target: PreviewTarget,
   spec: Pick<Spec, 'preview' | 'match'> & SpecWithMetrics,
   router: TrafficRouter,
@@ -44,8 +44,8 @@ const configurePreview = (
   // A workload that manages its own revisions, such as a Knative Service, has no pod or Service for testers.
   const hasPreviewBackend = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
   if (!hasPreviewBackend || router.preview === undefined || !router.abilities[cohort.kind]) {
-    const reason = `Router \`${router.name}\` cannot match requests by ${describeCohort(cohort)}.`;
-    const advice = `Supported routers: ${formatSupportingRouters(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
+    const reason = `Router \`${router.name}\` cannot match requests by ${describeRoutingHeaderOrCookie(cohort)}.`;
+    const advice = `Supported routers: ${formatRoutersWithHeaderOrCookieMatch(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
     const where = spec.match === undefined ? PREVIEW_INPUT : 'match';
     return { target: targetWithoutPreview, findings: [createFinding('preview-unsupported', where, reason, advice)] };
   }
@@ -56,21 +56,21 @@ const configurePreview = (
     ? 'With `canary-deployment`, no separate preview pod is created'
     : `Router \`${router.name}\` supports only one canary per route`;
   // Without metrics there is no canary analysis for testers' requests to distort.
-  const findings = spec.metrics.length === 0 ? [] : [buildPreviewCountedFinding(cohort, reason)];
+  const findings = spec.metrics.length === 0 ? [] : [buildPreviewSkewsAnalysisFinding(cohort, reason)];
   return { target: { ...targetWithoutPreview, preview: { cohort, own: null } }, findings };
 };
 
 /**
  * Applies `preview`, `match`, `mirror` and `sticky` to the target, and reports those that the router does not support.
  */
-export const withPreviewAndMirror = (
+export const applyPreviewMirrorAndStickyInputs = (
   target: PreviewTarget,
   spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'surroundings'> & SpecWithMetrics,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): ReturnType<typeof configurePreview> => {
-  const preview = configurePreview(target, spec, router, routers);
-  const mirror = configureMirror(preview.target, spec, router, routers);
+): ReturnType<typeof applyPreviewOrMatchInput> => {
+  const preview = applyPreviewOrMatchInput(target, spec, router, routers);
+  const mirror = applyMirrorInput(preview.target, spec, router, routers);
   const sticky = withStickyCookie(mirror.target, spec, router, routers);
   return { target: sticky.target, findings: [...preview.findings, ...mirror.findings, ...sticky.findings] };
 };
@@ -92,7 +92,7 @@ export const withPreviewAddress = (target: Target, router: TrafficRouter, cache:
 };
 
 /** Enables traffic mirroring to the canary, or reports that the router does not support it. */
-const configureMirror = (
+const applyMirrorInput = (
   target: PreviewTarget,
   { mirror }: Pick<Spec, 'mirror'>,
   router: TrafficRouter,

@@ -70,7 +70,7 @@ const pickFields = (fields: unknown, names: readonly string[]): UnknownRecord =>
  * Builds a pod spec that only pulls the image. The pod has none of stable's labels, environment or volumes, and runs
  * `true` instead of the app.
  */
-const buildPullPodSpec = (
+const buildImagePullPodSpec = (
   { stable, timeoutMs }: DigestPullContext,
   { list, index }: ContainerEntry,
   image: string,
@@ -117,7 +117,7 @@ const createKubeObject = (
  * Deletes the temporary pod that pulled an image. The action's Role does not allow deleting pods, so an empty ConfigMap
  * owns the pod. Deleting that ConfigMap makes Kubernetes garbage-collect the pod.
  */
-const deletePullPod = async (
+const deleteImagePullPod = async (
   { cluster, namespace }: DigestPullContext,
   name: string,
   uid: string | undefined,
@@ -134,12 +134,12 @@ const deletePullPod = async (
  * Deletes the temporary image-pull pods that killed runs left behind. A pod younger than the pull timeout is kept,
  * because another run may still be waiting for it.
  */
-const deleteLeftoverPullPods = async (context: DigestPullContext, selector: string): Promise<void> => {
+const deleteLeftoverImagePullPods = async (context: DigestPullContext, selector: string): Promise<void> => {
   const { cluster, clock, namespace, timeoutMs } = context;
   const podList = await cluster.list(createListRef(POD, namespace, selector), createRequestTimeout());
   for (const { metadata } of podList.kind === 'ok' ? podList.value : [])
     if (clock.now() - Date.parse(metadata.creationTimestamp ?? '') > timeoutMs)
-      await deletePullPod(context, metadata.name, metadata.ownerReferences?.[0]?.uid);
+      await deleteImagePullPod(context, metadata.name, metadata.ownerReferences?.[0]?.uid);
 };
 
 /**
@@ -198,7 +198,7 @@ export const resolveDigestByPulling = async (
     `canary-pull-${stable.name}-${computeShortHash(`${rolloutId} ${image} ${clock.now()}`)}`,
     63,
   );
-  await deleteLeftoverPullPods(context, `${PULL_POD_LABEL}=${hash}`);
+  await deleteLeftoverImagePullPods(context, `${PULL_POD_LABEL}=${hash}`);
   const owner = await createKubeObject(context, createObjectRef(CONFIG_MAP, namespace, name), { labels }, {});
   if (owner.kind !== 'ok') return problem(toSanitizedLine(owner.message));
   try {
@@ -207,11 +207,11 @@ export const resolveDigestByPulling = async (
       annotations: NO_SIDECAR.annotations,
       ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.value.metadata.uid }],
     };
-    const spec = buildPullPodSpec(context, container, image);
+    const spec = buildImagePullPodSpec(context, container, image);
     const pod = await createKubeObject(context, createObjectRef(POD, namespace, name), metadata, { spec });
     if (pod.kind !== 'ok') return problem(toSanitizedLine(pod.message));
     return await waitForPulledDigest(context, name, `${PULL_POD_LABEL}=${hash}`);
   } finally {
-    await deletePullPod(context, name, owner.value.metadata.uid);
+    await deleteImagePullPod(context, name, owner.value.metadata.uid);
   }
 };

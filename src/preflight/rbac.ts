@@ -21,10 +21,10 @@ import { asRecord, asString } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import type { RouteSelection } from './find-route.ts';
 import {
+  listAutoscalerAndPolicyCopyPermissions,
   listAutoscalerPermissions,
   listPreviewPermissions,
   listRoutePermissions,
-  listTargetPermissions,
 } from './target-permissions.ts';
 import { checkNamespaceExists } from './validate-namespace.ts';
 
@@ -79,7 +79,9 @@ export const checkRbacPermissions = async (
         countVerbsInNamespace(namespaceName, deniedRequired) === countVerbsInNamespace(namespaceName, tiers.required),
     );
   const namespaceFindings = await Promise.all(
-    fullyDeniedNamespaces.map((namespaceName) => checkWrongNamespace(cluster, namespaceName, user, signal)),
+    fullyDeniedNamespaces.map((namespaceName) =>
+      checkNamespaceIsMissingOrMisspelt(cluster, namespaceName, user, signal),
+    ),
   );
   const hasValidNamespace = (permission: Pick<DeniedPermission, 'namespace'>): boolean =>
     (namespaceFindings[fullyDeniedNamespaces.indexOf(permission.namespace)] ?? null) === null;
@@ -158,7 +160,7 @@ const buildAnonymousUserFinding = ({ server }: Cluster): Finding =>
  * Checks a namespace in which every permission is denied. It may not exist, or may be a typo for one that the
  * credentials can use. Returns null if the name looks correct.
  */
-const checkWrongNamespace = async (
+const checkNamespaceIsMissingOrMisspelt = async (
   cluster: Cluster,
   namespace: string,
   user: string | null,
@@ -252,7 +254,7 @@ export const checkAutoscalerRbac = async (
 };
 
 /** Checks the permissions that depend on the target: those on a discovered route and on stable's autoscaler. */
-export const checkTargetRbac = async (
+export const checkRouteAndAutoscalerRbac = async (
   { spec, cluster, namespace, signal }: TargetRbacInput,
   target: Target,
   permissions: readonly Permission[],
@@ -261,7 +263,7 @@ export const checkTargetRbac = async (
   const routeRbac: Permission[] = [];
   if (spec.route === null) routeRbac.push(...listRoutePermissions(router, words, true));
   routeRbac.push(...listPreviewPermissions(spec, router, words));
-  const neededPermissions = [...permissions, ...routeRbac, ...listTargetPermissions(target)];
+  const neededPermissions = [...permissions, ...routeRbac, ...listAutoscalerAndPolicyCopyPermissions(target)];
   const findingLists = await Promise.all([
     routeRbac.length === 0 ? [] : checkRbacPermissions(cluster, routeRbac, namespace, signal),
     checkAutoscalerRbac(cluster, target, signal),

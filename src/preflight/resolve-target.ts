@@ -8,17 +8,17 @@ import type { Spec } from '../model/spec.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { chooseRouteForWorkload, withRoutes } from './choose-route.ts';
+import { chooseRouteForWorkload, withChosenRoutes } from './choose-route.ts';
 import type { PreflightContext, PreflightInput } from './context.ts';
 import type { RouteSelection } from './find-route.ts';
 import {
   checkRouteToConflictingService,
-  explainRouteFailure,
+  explainWhyNoRouteWasChosen,
   findRouteIndependentErrors,
 } from './follow-up-findings.ts';
-import { withPreviewAndMirror } from './preview.ts';
-import { checkTargetRbac } from './rbac.ts';
-import { withScrapeTargetCopies } from './scraped-copies.ts';
+import { applyPreviewMirrorAndStickyInputs } from './preview.ts';
+import { checkRouteAndAutoscalerRbac } from './rbac.ts';
+import { withCanaryMonitorsAndMetricsServices } from './scraped-copies.ts';
 import { fallBackToSelectorSwitch } from './selector.ts';
 
 type WorkloadResolution = ReturnType<Workload['resolve']>;
@@ -60,7 +60,7 @@ export const checkWorkloadNameIsFree = async (
 /**
  * If the `service` input is set, true if that Service is missing. Otherwise true if the workload could not be resolved.
  */
-export const isWorkloadMissing = ({ service }: Spec, { target, findings }: WorkloadResolution): boolean =>
+export const isWorkloadOrServiceMissing = ({ service }: Spec, { target, findings }: WorkloadResolution): boolean =>
   service === null ? target === null : findings.some(({ code }) => code === 'service-not-found');
 
 interface WorkloadDiscovery {
@@ -92,7 +92,7 @@ interface RoutedTarget {
  * Chooses the route, and adds it to the rollout's target. A rejection also lists the errors of the cluster checks that
  * need no route, so that the user can fix them all at once.
  */
-export const resolveRoutedTarget = async (
+export const resolveTargetWithRoute = async (
   initialInput: PreflightContext,
   { request, cache, resolution: initialResolution, manifestFindings }: WorkloadDiscovery,
   declaredPermissions: readonly Permission[],
@@ -116,14 +116,14 @@ export const resolveRoutedTarget = async (
   const reject = async (reasons: readonly Finding[]) =>
     problem([...reasons, ...(await findRouteIndependentErrors(input, resolution.target, cache))]);
   if (!route.ok) {
-    findings.push(...explainRouteFailure(route.problem, input, serviceName, resolution.findings, cache));
+    findings.push(...explainWhyNoRouteWasChosen(route.problem, input, serviceName, resolution.findings, cache));
     return reject(downgradeAllowedErrors(findings, allow));
   }
   const selection = route.value;
   findings.push(...selection.findings);
   if (resolution.target === null) return reject(downgradeAllowedErrors(findings, allow));
 
-  const preview = withPreviewAndMirror(resolution.target, spec, selection.router, input.routers);
+  const preview = applyPreviewMirrorAndStickyInputs(resolution.target, spec, selection.router, input.routers);
   const targetFindings = downgradeAllowedErrors([...findings, ...preview.findings], allow);
   // An error about the `image` input does not end pre-flight here, because the remaining checks do not depend on it.
   if (hasErrors(targetFindings.filter(({ where }) => where !== 'image'))) {
@@ -131,8 +131,13 @@ export const resolveRoutedTarget = async (
     return reject([...conflictFindings, ...targetFindings]);
   }
 
-  const copies = await withScrapeTargetCopies(input, request, cache, withRoutes(preview.target, selection));
-  const rbac = await checkTargetRbac(input, copies.target, declaredPermissions, selection);
+  const copies = await withCanaryMonitorsAndMetricsServices(
+    input,
+    request,
+    cache,
+    withChosenRoutes(preview.target, selection),
+  );
+  const rbac = await checkRouteAndAutoscalerRbac(input, copies.target, declaredPermissions, selection);
   if (rbac.findings.length > 0) return reject([...targetFindings, ...rbac.findings]);
   return ok({
     spec,

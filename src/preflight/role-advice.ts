@@ -26,7 +26,7 @@ const isCopiedPolicyFinding = ({ allow }: Finding): boolean =>
   Object.values(COPIED_RESOURCE_KINDS).some(({ kind }) => allow?.startsWith(`${kind}/`));
 
 /** Adds the complete Role to a pre-flight rejection that missing RBAC permissions may have caused. */
-export const withCompleteRoleAdvice = async (
+export const withCompleteRbacRoleInAdvice = async (
   input: PermissionDiscoveryInput,
   findings: readonly Finding[],
   declaredPermissions: readonly Permission[],
@@ -35,14 +35,14 @@ export const withCompleteRoleAdvice = async (
     (finding) => hasRoleAdvice(finding) || isRouteListForbidden(finding) || isCopiedPolicyFinding(finding),
   );
   if (!mayBeCausedByRbac) return findings;
-  return withMergedRoleAdvice(input, findings, await discoverNeededPermissions(input, declaredPermissions));
+  return mergeRbacRolesInAdvice(input, findings, await discoverNeededPermissions(input, declaredPermissions));
 };
 
 /**
  * Replaces the Roles that individual checks printed with one complete set. The first error stays first, because it
  * determines the reason code.
  */
-export const withMergedRoleAdvice = async (
+export const mergeRbacRolesInAdvice = async (
   input: Pick<PermissionDiscoveryInput, 'cluster' | 'namespace' | 'signal'>,
   findings: readonly Finding[],
   { permissions, watchdog }: NeededPermissions,

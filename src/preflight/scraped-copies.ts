@@ -4,7 +4,7 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { asBuiltInKind } from '../kube/objects/built-in.ts';
 import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
-import { createFencingGuard } from '../kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
 import {
   createListRef,
   formatObjectRef,
@@ -87,13 +87,13 @@ const explainServiceQuotaShortage = (
  */
 const isDefiniteRejection = ({ kind }: CallResult<unknown>): boolean => kind !== 'unreachable' && kind !== 'throttled';
 
-const dryRunScrapeCopies = async (
+const dryRunCopiedMonitorsAndServices = async (
   { cluster, workload, signal }: CopiesInput,
   cache: ObjectCache,
   target: Target,
   companions: readonly CopiedResource[],
 ): Promise<string | null> => {
-  const guard = createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
+  const guard = createRolloutFencingTokens(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
   const writes = workload.planStage(cache, { ...target, companions }, { kind: 'companions' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
@@ -105,7 +105,7 @@ const dryRunScrapeCopies = async (
  * Adds copies of stable's metrics Services and Prometheus monitors, so that the canary is scraped like stable. A copy
  * that cannot be created only causes a warning, because a release that uses router metrics does not need it.
  */
-export const withScrapeTargetCopies = async (
+export const withCanaryMonitorsAndMetricsServices = async (
   input: CopiesInput,
   request: WorkloadRequest,
   discoveryCache: ObjectCache,
@@ -118,7 +118,7 @@ export const withScrapeTargetCopies = async (
   const copies = workload.scrapedCopies?.(cache, request, target) ?? [];
   if (copies.length === 0) return { target, findings: [] };
   let reason = explainServiceQuotaShortage(cache, target, copies);
-  if (reason === null) reason = await dryRunScrapeCopies(input, cache, target, copies);
+  if (reason === null) reason = await dryRunCopiedMonitorsAndServices(input, cache, target, copies);
   if (reason === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;

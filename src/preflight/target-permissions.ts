@@ -1,6 +1,6 @@
 // Lists the RBAC permissions that depend on the route, the autoscaler and the canary's copies of policies.
 
-import { findCopiedKind, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
+import { findCopyableKind, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
 import { getApiGroup, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
 import { mergePermissions } from '../kube/objects/rbac.ts';
 import type { Target } from '../model/plan.ts';
@@ -81,10 +81,10 @@ export const listAutoscalerPermissions = ({ autoscaler, companions }: Target): r
 
 /** Lists the RBAC permissions to create and delete the canary's copies of policies and other resources. */
 const listCopiedResourcePermissions = ({ companions }: Target): readonly Permission[] =>
-  listCopyPermissions([...new Set(companions.flatMap(({ ref }) => findCopiedKind(ref) ?? []))]);
+  listCopyPermissions([...new Set(companions.flatMap(({ ref }) => findCopyableKind(ref) ?? []))]);
 
 /** The permissions for stable's autoscaler and for the canary's copies of policies. */
-export const listTargetPermissions = (target: Target): readonly Permission[] => [
+export const listAutoscalerAndPolicyCopyPermissions = (target: Target): readonly Permission[] => [
   ...listAutoscalerPermissions(target),
   ...listCopiedResourcePermissions(target),
 ];

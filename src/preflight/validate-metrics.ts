@@ -1,5 +1,5 @@
 import { checkMultiWorkerCounters, findNonCounterSelectorKey } from '../analysis/no-counter.ts';
-import { checkStableFailsNearlyAll } from '../analysis/stable-failures.ts';
+import { checkForNearlyAllRequestsFailing } from '../analysis/stable-failures.ts';
 import { checkTrafficIsSufficient } from '../analysis/traffic-estimate.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
 import { downgradeAllowedErrors } from '../findings/allow.ts';
@@ -18,8 +18,8 @@ import type { Workload } from '../ports/workload.ts';
 import type { PlanInputs } from '../rollout/machine/make-plan.ts';
 import { bindMetricQueries } from '../rollout/reconciler/sampling.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
-import { createSeriesBrowser } from './app-counters.ts';
-import { findOldestStablePodTime, retryUntilScraped } from './await-scrapes.ts';
+import { createSeriesLookupBySelector } from './app-counters.ts';
+import { findOldestStablePodCreationTime, retryUntilNewPodsAreScraped } from './await-scrapes.ts';
 import {
   calibrateMetrics,
   findMetricSample,
@@ -29,7 +29,7 @@ import {
   withoutProbeTraffic,
 } from './calibrate-metrics.ts';
 import { formatMetricLocation } from './preset-findings.ts';
-import { withDetectedSignals } from './preset-signals.ts';
+import { withDetectedLabelsAndProbes } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
 import { confirmSuspectQueries } from './suspect-queries.ts';
 
@@ -82,7 +82,11 @@ export const validateMetrics = async (
   const { clock, log, signal, workload } = input;
   if (clock === undefined || log === undefined) return validateMetricsOnce(input, target, cache);
   const validate = (now: Ms): Promise<MetricsCheckResult> => validateMetricsOnce({ ...input, now }, target, cache);
-  return retryUntilScraped(validate, { clock, log, signal }, findOldestStablePodTime(workload, cache, target));
+  return retryUntilNewPodsAreScraped(
+    validate,
+    { clock, log, signal },
+    findOldestStablePodCreationTime(workload, cache, target),
+  );
 };
 
 const validateMetricsOnce = async (
@@ -96,14 +100,14 @@ const validateMetricsOnce = async (
     buildStableQueries(input, target, cache, metrics);
   const resolution = await resolvePresets(
     spec.metrics,
-    withRouteSpecificVariants(input, target, cache),
+    withRouteSpecificPresetSelectors(input, target, cache),
     target,
     async (metric) => {
       const { findings } = await source.check(bindToStable([metric]), signal);
       const error = findings.find(({ severity }) => severity === 'error');
       return error === undefined ? ok(true) : problem(error);
     },
-    createSeriesBrowser(source, bindToStable, input),
+    createSeriesLookupBySelector(source, bindToStable, input),
   );
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
   const queries = bindToStable(resolution.metrics);
@@ -114,7 +118,7 @@ const validateMetricsOnce = async (
   // correct.
   const customMetricNames = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
   const notices = spec.command === 'plan' ? (providerCheck.notices ?? []) : [];
-  const downgradeIfDryRun = createDryRunMetricDowngrader(spec, resolution.metrics);
+  const downgradeIfDryRun = createErrorDowngraderForDryRunMetrics(spec, resolution.metrics);
   const isScaledToZero = input.workload.isAsleep?.(cache, target, 'stable') === true;
   const providerFindings = isScaledToZero
     ? providerCheck.findings.map(downgradeMissingMetricError)
@@ -127,7 +131,12 @@ const validateMetricsOnce = async (
   // differences between individual pods affect its metrics most.
   const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
-  const result = { metrics: resolution.metrics.map(withoutStableChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
+  const result = {
+    metrics: resolution.metrics.map(withoutPreflightOnlyMetricFields),
+    scrapeIntervalMs,
+    counterIntervalMs,
+    paceMs,
+  };
   if (hasErrors(findings)) return { ...result, calibrations: {}, findings };
   const [stableSamples, ahead] = await Promise.all([
     readStableSamples(input, source, queries),
@@ -136,7 +145,7 @@ const validateMetricsOnce = async (
   const probes = listReleasedContainerProbes(input, target, cache);
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
-    .map((metric) => withDetectedSignals(metric, getStableSamplesForMetric(stableSamples, metric), probes));
+    .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes));
   const userSamples = withoutProbeTraffic(stableSamples, comparativeMetrics);
   const calibration = calibrateMetrics(comparativeMetrics, userSamples, canaryPods, target.sticky !== undefined);
   const selectorProblems = comparativeMetrics.flatMap((metric) =>
@@ -200,7 +209,7 @@ const listReleasedContainerProbes = (
  * Adds the query variants that a preset builds from the route objects, such as Traefik's service names for an
  * IngressRoute.
  */
-const withRouteSpecificVariants = (
+const withRouteSpecificPresetSelectors = (
   { presets }: MetricsCheckInput,
   target: Target,
   cache: ObjectCache,
@@ -244,7 +253,7 @@ const downgradeMissingMetricError = (metricFinding: Finding): Finding => {
  * Returns a function that turns errors about misleading selectors into warnings, for metrics with `dry-run`. Those
  * metrics never affect the verdict, and the user may be experimenting.
  */
-const createDryRunMetricDowngrader = (
+const createErrorDowngraderForDryRunMetrics = (
   { judgement }: Spec,
   metrics: readonly MetricSpec[],
 ): ((metricFinding: Finding) => Finding) => {
@@ -274,7 +283,7 @@ const checkSelectorsAgainstHistory = (
   if (key !== null) return [buildCounterIsGaugeFinding(metric, key)];
   if (!isCustomMetric) return [];
   const sample = historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric);
-  const failureFinding = checkStableFailsNearlyAll(formatMetricLocation(metric), sample);
+  const failureFinding = checkForNearlyAllRequestsFailing(formatMetricLocation(metric), sample);
   if (failureFinding === null) return [];
   // For `command: rollback`, this finding is only a warning, because stable may really be failing every request.
   return [command === 'rollback' ? { ...failureFinding, severity: 'warning' } : failureFinding];
@@ -297,7 +306,7 @@ const buildCounterIsGaugeFinding = (metric: EvidenceSpec, key: string): Finding 
   );
 
 /** Removes a metric's `stableChecks`, which only pre-flight needs and which are not saved in the plan. */
-const withoutStableChecks = (metric: MetricSpec): MetricSpec => {
+const withoutPreflightOnlyMetricFields = (metric: MetricSpec): MetricSpec => {
   if (metric.kind !== 'measured') return metric;
   const { stableChecks: _, ...rest } = metric;
   return rest;

@@ -65,7 +65,7 @@ export const checkConfigReferences = async (
 
 const describeTemplateSource = ({ manifest }: TemplateSource): string => manifest?.file ?? 'the previous version';
 
-const getReferenceReasonCode = ({ manifest }: TemplateSource): Pick<Finding, 'code'> => ({
+const getMissingReferenceReasonCode = ({ manifest }: TemplateSource): Pick<Finding, 'code'> => ({
   code: manifest === null ? 'refused-by-cluster' : 'invalid-config',
 });
 
@@ -95,7 +95,7 @@ const buildMissingReferenceFindings = async (
       `${describeTemplateSource(source)}: ${where}`,
       `${kind} ${source.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
       formatMissingReferenceAdvice(reference, source, names.get(kind) ?? []),
-      getReferenceReasonCode(source),
+      getMissingReferenceReasonCode(source),
     );
   });
 };
@@ -115,10 +115,10 @@ const buildCsiSecretFinding = ({ name, where }: ConfigReference, source: Templat
     `${describeTemplateSource(source)}: ${where}`,
     `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
     "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.",
-    getReferenceReasonCode(source),
+    getMissingReferenceReasonCode(source),
   );
 
-const formatApplyFirstAdvice = ({ file }: Manifest, { line }: ManifestObject): string =>
+const formatApplyBeforeReleaseAdvice = ({ file }: Manifest, { line }: ManifestObject): string =>
   `It is defined in ${file} on line ${line}. Apply it before the release, because only the Deployment is taken from that file.`;
 
 /**
@@ -134,7 +134,7 @@ export const withManifestLocationAdvice = (admissionFinding: Finding, manifest: 
   );
   return manifest === null || manifestObject === undefined
     ? admissionFinding
-    : { ...admissionFinding, advice: formatApplyFirstAdvice(manifest, manifestObject) };
+    : { ...admissionFinding, advice: formatApplyBeforeReleaseAdvice(manifest, manifestObject) };
 };
 
 const formatMissingReferenceAdvice = (
@@ -143,11 +143,14 @@ const formatMissingReferenceAdvice = (
   names: readonly string[],
 ): string => {
   const manifestObject = manifest?.others.find((other) => other.kind === kind && other.name === name);
-  if (manifest !== null && manifestObject !== undefined) return formatApplyFirstAdvice(manifest, manifestObject);
+  if (manifest !== null && manifestObject !== undefined)
+    return formatApplyBeforeReleaseAdvice(manifest, manifestObject);
   const manifestNames = manifest?.others.filter((other) => other.kind === kind).map((other) => other.name) ?? [];
   const similarName =
     findSimilarName(name, names) ??
-    [...manifestNames, ...names].find((other) => isNameSegment(name, other) || isNameSegment(other, name)) ??
+    [...manifestNames, ...names].find(
+      (other) => isDashSeparatedPartOfName(name, other) || isDashSeparatedPartOfName(other, name),
+    ) ??
     null;
   const hint = similarName === null ? '' : ` Did you mean ${similarName}?`;
   return `Create it before the release, or mark it \`optional: true\`.${hint}`;
@@ -157,7 +160,7 @@ const formatMissingReferenceAdvice = (
  * True if `part` appears in `name` as whole dash-separated words. This finds a renamed object to suggest, because
  * Kustomize adds a hash or a prefix to names, and Helm adds the release name.
  */
-const isNameSegment = (part: string, name: string): boolean => `-${name}-`.includes(`-${part}-`);
+const isDashSeparatedPartOfName = (part: string, name: string): boolean => `-${name}-`.includes(`-${part}-`);
 
 const findSimilarName = (name: string, names: readonly string[]): string | null => {
   const [best] = names.map((other) => ({ other, steps: distance(name, other) })).sort((a, b) => a.steps - b.steps);
@@ -180,7 +183,7 @@ const checkConfigMapKeys = ({ reference, response }: ReferenceLookup, source: Te
       similarName === null
         ? `Available keys: ${existingKeys.slice(0, 10).join(', ') || 'none'}.`
         : `Did you mean ${similarName}?`,
-      getReferenceReasonCode(source),
+      getMissingReferenceReasonCode(source),
     ),
   ];
 };

@@ -17,7 +17,7 @@ import type { BasisPoints } from '../util/units.ts';
  * Reads the objects that reveal which weights the router's controller supports. Unreadable objects are omitted, because
  * most credentials lack access to them.
  */
-const readRouterHintObjects = async (
+const readWeightGranularityObjects = async (
   cluster: Cluster,
   refs: readonly ObjectRef[],
   signal: AbortSignal,
@@ -63,7 +63,7 @@ export const resolveWeightGranularity = async (
   if (initialLimit === null) return { abilities: router.abilities, findings: [] };
   const coarseCapabilities = { ...router.abilities, granularity: initialLimit.granularity };
   if (listTooFineWeights(initialLimit).length === 0) return { abilities: coarseCapabilities, findings: [] };
-  const hints = await readRouterHintObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
+  const hints = await readWeightGranularityObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
   const confirmedLimit = router.findGranularityLimit?.(mergeCaches(cache, hints), target) ?? null;
   if (confirmedLimit === null) return { abilities: router.abilities, findings: [] };
   const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.surroundings.allow);

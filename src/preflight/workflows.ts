@@ -28,7 +28,7 @@ export const withWorkflowChecks = async (
 ): Promise<PreflightResult> => {
   const [result, { planned, findings: workflowFindings }] = await Promise.all([
     preflight,
-    validateCheckWorkflows(input),
+    validateWorkflowsInChecksInput(input),
   ]);
   const findings = withoutAllowedWarnings(workflowFindings, input.spec.surroundings.allow);
   if (result.kind === 'rejected') return { ...result, findings: [...result.findings, ...findings] };
@@ -45,7 +45,7 @@ const PROVIDED_INPUT_NAMES: readonly string[] = WORKFLOW_INPUT_NAMES;
 const getWorkflowPath = (file: string): string => `.github/workflows/${file}`;
 
 /** Validates the workflows in `checks` as far as possible without dispatching them. */
-export const validateCheckWorkflows = async ({
+export const validateWorkflowsInChecksInput = async ({
   spec,
   workflows: github,
 }: WorkflowCheckInput): Promise<WorkflowCheckResult> => {
@@ -62,7 +62,7 @@ export const validateCheckWorkflows = async ({
   if (permissionProblem !== null) findings.push(buildWorkflowPermissionFinding(permissionProblem));
   for (const { check, lookup } of lookups) {
     if (lookup.kind !== 'missing' && lookup.ref !== null) planned.push({ ...check, ref: lookup.ref });
-    findings.push(...checkWorkflowLookup(check, lookup));
+    findings.push(...checkWorkflowCanBeDispatched(check, lookup));
     if (command === 'plan' && lookup.kind === 'there')
       findings.push(...suggestWorkflowImprovements(check, lookup.file, github));
   }
@@ -99,7 +99,7 @@ const buildWorkflowPermissionFinding = (reason: string): Finding =>
     "Add `actions: write` to the job's existing `permissions`.",
   );
 
-const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowLookupResult): readonly Finding[] => {
+const checkWorkflowCanBeDispatched = ({ file }: WorkflowCheck, lookup: WorkflowLookupResult): readonly Finding[] => {
   const where = getWorkflowPath(file);
   if (lookup.kind === 'missing') {
     const message = `The workflow is not on the default branch, so GitHub cannot dispatch it.${formatWorkflowSuggestion(file, lookup.others)}`;

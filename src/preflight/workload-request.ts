@@ -58,7 +58,7 @@ interface ManifestDryRunResult {
  * Dry-runs the manifest to get its pod template as the API server would store it, with defaults and webhook changes.
  * Otherwise the template would never equal the running one. Requests without a manifest are returned unchanged.
  */
-export const completeManifestByDryRun = async (
+export const resolvePodTemplateByDryRun = async (
   {
     cluster,
     workload,

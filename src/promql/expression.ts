@@ -6,7 +6,13 @@ import { parsePromqlDuration } from '../util/promql-duration.ts';
 import type { Ms } from '../util/units.ts';
 import { compileLabelMatcher, type LabelMatcher } from './matcher.ts';
 import { parseSelectorNode, readPromqlIdentifier, type SelectorText } from './selectors.ts';
-import { getNodeText, hasSyntaxError, listChildNodes, parseTreeWithPlaceholders, type SyntaxNode } from './tree.ts';
+import {
+  getSyntaxNodeSourceText,
+  hasSyntaxError,
+  listChildSyntaxNodes,
+  parseTreeWithPlaceholders,
+  type SyntaxNode,
+} from './tree.ts';
 
 export interface SelectorExpression extends SelectorText {
   readonly kind: 'selector';
@@ -57,7 +63,7 @@ export const parsePromql = (query: string): Expression | null => {
   const { top } = parseTreeWithPlaceholders(query);
   if (hasSyntaxError(top)) return null;
   try {
-    return syntaxNodeToExpression(listChildNodes(top)[0], query, 0);
+    return syntaxNodeToExpression(listChildSyntaxNodes(top)[0], query, 0);
   } catch {
     return null;
   }
@@ -90,7 +96,7 @@ export const hasVersionPlaceholder = ({ value }: LabelMatcher): boolean =>
  */
 const syntaxNodeToExpression = (node: SyntaxNode | undefined, query: string, depth: number): Expression => {
   if (node === undefined || depth > MAX_DEPTH) throw new Error('not readable');
-  const children = listChildNodes(node);
+  const children = listChildSyntaxNodes(node);
   const convertChild = (child: SyntaxNode | undefined): Expression => syntaxNodeToExpression(child, query, depth + 1);
   const [first, second] = children;
   switch (node.name) {
@@ -99,20 +105,22 @@ const syntaxNodeToExpression = (node: SyntaxNode | undefined, query: string, dep
     case 'SmoothedExpr':
       return convertChild(first);
     case 'NumberDurationLiteral':
-      return { kind: 'number', value: parseNumberLiteral(getNodeText(node, query)), args: [] };
+      return { kind: 'number', value: parseNumberLiteral(getSyntaxNodeSourceText(node, query)), args: [] };
     case 'StringLiteral':
       return { kind: 'string', args: [] };
     case 'VectorSelector':
       return { ...buildSelectorExpression(node, query), args: [] };
     case 'UnaryExpr':
-      return getNodeText(first, query) === '-' ? negateExpression(convertChild(second)) : convertChild(second);
+      return getSyntaxNodeSourceText(first, query) === '-'
+        ? negateExpression(convertChild(second))
+        : convertChild(second);
     case 'BinaryExpr':
       return buildBinaryExpression(node, query, [convertChild(first), convertChild(children.at(-1))]);
     case 'FunctionCall':
     case 'AggregateExpr': {
       const grouping = parseGroupingClause(node.getChild('AggregateModifier'), query);
-      const args = listChildNodes(node.getChild('FunctionCallBody')).map(convertChild);
-      return { kind: 'call', name: getNodeText(first, query).toLowerCase(), grouping, args };
+      const args = listChildSyntaxNodes(node.getChild('FunctionCallBody')).map(convertChild);
+      return { kind: 'call', name: getSyntaxNodeSourceText(first, query).toLowerCase(), grouping, args };
     }
     default:
       return wrapInRangeOrOffset(convertChild(first), node, query);
@@ -129,7 +137,7 @@ const negateExpression = (operand: Expression): Expression => ({
 
 const buildBinaryExpression = (node: SyntaxNode, query: string, args: readonly Expression[]): Expression => ({
   kind: 'binary',
-  operator: getNodeText(listChildNodes(node)[1], query).toLowerCase(),
+  operator: getSyntaxNodeSourceText(listChildSyntaxNodes(node)[1], query).toLowerCase(),
   isBool: node.getChild('BoolModifier') !== null,
   grouping: parseGroupingClause(node.getChild('MatchingModifierClause'), query),
   args,
@@ -137,9 +145,9 @@ const buildBinaryExpression = (node: SyntaxNode, query: string, args: readonly E
 
 /** Wraps an operand in the range, subquery, `offset` or `@` modifier that follows it. */
 const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: string): Expression => {
-  const [first, ...rest] = listChildNodes(node);
+  const [first, ...rest] = listChildSyntaxNodes(node);
   if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') {
-    const ms = node.name === 'OffsetExpr' ? parseDurationLiteral(getNodeText(rest.at(-1), query)) : null;
+    const ms = node.name === 'OffsetExpr' ? parseDurationLiteral(getSyntaxNodeSourceText(rest.at(-1), query)) : null;
     return { kind: 'shift', ms, text: query.slice(first?.to, node.to).trim(), args: [operand] };
   }
   const duration = node.getChild('DurationExpr');
@@ -147,7 +155,7 @@ const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: strin
   const isWindow = findPlaceholders(query).some(({ from }) => from >= duration.from && from < duration.to);
   return {
     kind: node.name === 'MatrixSelector' ? 'range' : 'subquery',
-    duration: isWindow ? 'window' : parseDurationLiteral(getNodeText(duration, query)),
+    duration: isWindow ? 'window' : parseDurationLiteral(getSyntaxNodeSourceText(duration, query)),
     at: [duration.from, duration.to],
     args: [operand],
   };
@@ -174,7 +182,7 @@ const parseGroupingClause = (clause: SyntaxNode | null, query: string): Grouping
   if (clause === null) return null;
   return {
     isExcluding: (clause.getChild('Without') ?? clause.getChild('Ignoring')) !== null,
-    labels: listChildNodes(clause.getChild('GroupingLabels')).map((label) => readPromqlIdentifier(label, query)),
+    labels: listChildSyntaxNodes(clause.getChild('GroupingLabels')).map((label) => readPromqlIdentifier(label, query)),
   };
 };
 

@@ -12,7 +12,13 @@ import {
   listSubexpressions,
   type RangeExpression,
 } from './expression.ts';
-import { findNodesByName, getNodeText, listSyntaxNodes, parseSyntaxTree, parseTreeWithPlaceholders } from './tree.ts';
+import {
+  findSyntaxNodesByName,
+  getSyntaxNodeSourceText,
+  listSyntaxNodes,
+  parseSyntaxTree,
+  parseTreeWithPlaceholders,
+} from './tree.ts';
 
 /**
  * The PromQL functions that read counters. A terminating pod still exports its gauges, but its counters stop rising.
@@ -23,7 +29,7 @@ export const COUNTER_FUNCTIONS: readonly string[] = ['rate', 'irate', 'increase'
  * Returns the distinct range durations, such as `[5m]`, of the selectors that are specific to canary or stable. They
  * are joined into one string, so that two expressions are easy to compare.
  */
-const joinVersionRangeDurations = (expression: Expression): string => {
+const joinCanaryOrStableRangeDurations = (expression: Expression): string => {
   const durations = listSubexpressions(expression)
     .filter((part): part is Expression & RangeExpression => part.kind === 'range')
     .filter((range) => listExpressionSelectors(range).some(({ matchers }) => matchers.some(hasVersionPlaceholder)))
@@ -38,7 +44,7 @@ const joinVersionRangeDurations = (expression: Expression): string => {
 export const comparesDifferentRanges = (expression: Expression | null): boolean =>
   listSubexpressions(expression).some((part) => {
     if (part.kind !== 'binary' || isBinaryOperation(part, '+', 'and', 'or', 'unless')) return false;
-    return new Set(part.args.map(joinVersionRangeDurations).filter((durations) => durations !== '')).size > 1;
+    return new Set(part.args.map(joinCanaryOrStableRangeDurations).filter((durations) => durations !== '')).size > 1;
   });
 
 const PROPORTIONAL_FUNCTIONS = ['sum', 'avg', 'max', 'min', 'topk', 'bottomk', 'abs', 'round', 'ceil', 'floor'];
@@ -96,7 +102,7 @@ export interface RangeSelector {
  * Lists a query's range selectors that are specific to canary or stable. Returns none if the query has a subquery,
  * `offset` or `@`, because such a query would still read older data after its ranges were shortened.
  */
-export const listVersionRangeSelectors = (expression: Expression | null): readonly RangeSelector[] => {
+export const listCanaryOrStableRangeSelectors = (expression: Expression | null): readonly RangeSelector[] => {
   const parts = listSubexpressions(expression);
   if (parts.some(({ kind }) => kind === 'subquery' || kind === 'shift')) return [];
   const rangeSelectors: RangeSelector[] = [];
@@ -139,8 +145,8 @@ export const isAverageOverRange = (
  */
 export const findShortestRange = (query: string): { readonly text: string; readonly ms: Ms } | null => {
   let shortestRange: { text: string; ms: Ms } | null = null;
-  for (const node of findNodesByName(parseSyntaxTree(query), 'MatrixSelector')) {
-    const text = getNodeText(node.getChild('DurationExpr'), query).trim();
+  for (const node of findSyntaxNodesByName(parseSyntaxTree(query), 'MatrixSelector')) {
+    const text = getSyntaxNodeSourceText(node.getChild('DurationExpr'), query).trim();
     const ms = parsePromqlDuration(text);
     if (ms !== null && (shortestRange === null || ms < shortestRange.ms)) shortestRange = { text, ms };
   }

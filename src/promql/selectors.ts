@@ -2,11 +2,11 @@
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import { compileLabelMatcher, type LabelMatcher, unquotePromqlString } from './matcher.ts';
 import {
-  findNodesByName,
+  findSyntaxNodesByName,
   getCalledFunctionName,
-  getNodeText,
+  getSyntaxNodeSourceText,
   hasSyntaxError,
-  listChildNodes,
+  listChildSyntaxNodes,
   listSyntaxNodes,
   parseSyntaxTree,
   type SyntaxNode,
@@ -46,7 +46,9 @@ const METRIC_NAME_LABEL = '__name__';
  * https://prometheus.io/docs/guides/utf8/#querying
  */
 export const readPromqlIdentifier = (node: SyntaxNode | null | undefined, query: string): string =>
-  node?.name === 'QuotedLabelName' ? unquotePromqlString(getNodeText(node, query)) : getNodeText(node, query);
+  node?.name === 'QuotedLabelName'
+    ? unquotePromqlString(getSyntaxNodeSourceText(node, query))
+    : getSyntaxNodeSourceText(node, query);
 
 /**
  * Parses a PromQL selector node. In the result, `name` is the metric name written before or inside the braces. `terms`
@@ -55,23 +57,27 @@ export const readPromqlIdentifier = (node: SyntaxNode | null | undefined, query:
 export const parseSelectorNode = (node: SyntaxNode, query: string) => {
   const block = node.getChild('LabelMatchers');
   const name = readPromqlIdentifier(node.getChild('Identifier') ?? block?.getChild('QuotedLabelName'), query);
-  const terms = listChildNodes(block)
+  const terms = listChildSyntaxNodes(block)
     .filter((item) => item.name.endsWith('LabelMatcher'))
     .map((item) => ({
-      text: getNodeText(item, query),
+      text: getSyntaxNodeSourceText(item, query),
       label: readPromqlIdentifier(item.getChild('LabelName') ?? item.getChild('QuotedLabelName'), query),
-      operator: getNodeText(item.getChild('MatchOp'), query),
-      value: unquotePromqlString(getNodeText(item.getChild('StringLiteral'), query)),
+      operator: getSyntaxNodeSourceText(item.getChild('MatchOp'), query),
+      value: unquotePromqlString(getSyntaxNodeSourceText(item.getChild('StringLiteral'), query)),
     }));
   const naming = terms.find(({ label, operator }) => label === METRIC_NAME_LABEL && operator === '=');
   const labels = terms.map(({ label }) => label).filter((label) => label !== METRIC_NAME_LABEL);
-  const selector: SelectorText = { text: getNodeText(node, query), metric: name || naming?.value || null, labels };
+  const selector: SelectorText = {
+    text: getSyntaxNodeSourceText(node, query),
+    metric: name || naming?.value || null,
+    labels,
+  };
   return { selector, name, terms, naming };
 };
 
 /** Lists the distinct vector selectors of a query, in source order. */
 export const listQuerySelectors = (query: string): readonly SelectorText[] => {
-  const selectors = findNodesByName(parseSyntaxTree(query), 'VectorSelector').map(
+  const selectors = findSyntaxNodesByName(parseSyntaxTree(query), 'VectorSelector').map(
     (node) => parseSelectorNode(node, query).selector,
   );
   return [...new Map(selectors.map((selector) => [selector.text, selector])).values()];
@@ -83,8 +89,8 @@ export const listQuerySelectors = (query: string): readonly SelectorText[] => {
  */
 export const compileSelector = (text: string): Result<CompiledSelector, string> => {
   const top = parseSyntaxTree(text);
-  let [node] = listChildNodes(top);
-  while (node?.name === 'ParenExpr') [node] = listChildNodes(node);
+  let [node] = listChildSyntaxNodes(top);
+  while (node?.name === 'ParenExpr') [node] = listChildSyntaxNodes(node);
   if (node?.name !== 'VectorSelector' || hasSyntaxError(top))
     return problem('it is not a plain selector such as `http_requests_total{…}`');
   const { selector, name, terms } = parseSelectorNode(node, text);
@@ -126,4 +132,4 @@ export const listScalarArguments = (query: string): readonly string[] =>
   listSyntaxNodes(parseSyntaxTree(query))
     .filter((node) => getCalledFunctionName(node) === 'Scalar')
     .flatMap((node) => node.getChild('FunctionCallBody') ?? [])
-    .map((body) => getNodeText(body, query));
+    .map((body) => getSyntaxNodeSourceText(body, query));

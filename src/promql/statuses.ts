@@ -232,7 +232,7 @@ const FAILURE_WORDS: readonly string[] = [
  * Predicts whether a label matcher that selects no series yet can select one later. `values` are all of the label's
  * current values.
  */
-export const predictFutureMatch = (matcher: LabelMatcher, values: readonly string[]): MatchPrediction => {
+export const predictWhetherMatcherWillMatch = (matcher: LabelMatcher, values: readonly string[]): MatchPrediction => {
   const { label, matches } = matcher;
   if (values.length === 0) return { kind: 'open' };
   if (FIXED_VALUE_LABELS.includes(label)) return { kind: 'never', instead: null };
@@ -247,7 +247,7 @@ export const predictFutureMatch = (matcher: LabelMatcher, values: readonly strin
   if (lists.some((list) => list.some(matches))) return { kind: 'will' };
   const pattern = values.every(isStatusCodeOrClass) ? suggestRegexMatcher(matcher) : null;
   if (pattern !== null) return { kind: 'never', instead: pattern };
-  if (hasWordValue(matcher)) return { kind: 'open' };
+  if (hasWordInMatcherValue(matcher)) return { kind: 'open' };
   if (values.every(isHttpStatusCode)) return { kind: 'never', instead: suggestStatusCodeMatcher(matcher) };
   if (values.every(isHttpStatusClass)) return { kind: 'never', instead: suggestStatusClassMatcher(matcher, classes) };
   const matchesOnlyStatuses =
@@ -262,7 +262,7 @@ export const predictFutureMatch = (matcher: LabelMatcher, values: readonly strin
  * True if a label matcher's value contains a word, such as `timeout`, but not `5xx`. The word may appear later even on
  * a label that has only status codes so far. Apps report a reason instead of a status when a request gets no response.
  */
-const hasWordValue = ({ value }: LabelMatcher): boolean => /[a-wyz]{2}/i.test(value);
+const hasWordInMatcherValue = ({ value }: LabelMatcher): boolean => /[a-wyz]{2}/i.test(value);
 
 /** Suggests `5..` for a matcher that uses `5xx` on a label with numeric status codes. */
 const suggestStatusCodeMatcher = ({ label, value }: LabelMatcher): string | null => {

@@ -34,7 +34,7 @@ export const listSyntaxNodes = (top: SyntaxNode): readonly SyntaxNode[] => {
 };
 
 /** Lists the children of a syntax node, skipping comments, which may appear between any two tokens. */
-export const listChildNodes = (parent: SyntaxNode | null): readonly SyntaxNode[] => {
+export const listChildSyntaxNodes = (parent: SyntaxNode | null): readonly SyntaxNode[] => {
   const children: SyntaxNode[] = [];
   for (let node = parent?.firstChild ?? null; node !== null; node = node.nextSibling)
     if (node.name !== 'LineComment') children.push(node);
@@ -44,10 +44,10 @@ export const listChildNodes = (parent: SyntaxNode | null): readonly SyntaxNode[]
 export const hasSyntaxError = (top: SyntaxNode): boolean => listSyntaxNodes(top).some(({ type }) => type.isError);
 
 /** Finds all syntax nodes with the given name, in source order. */
-export const findNodesByName = (top: SyntaxNode, name: string): readonly SyntaxNode[] =>
+export const findSyntaxNodesByName = (top: SyntaxNode, name: string): readonly SyntaxNode[] =>
   listSyntaxNodes(top).filter((node) => node.name === name);
 
-export const getNodeText = (node: SyntaxNode | null | undefined, query: string): string =>
+export const getSyntaxNodeSourceText = (node: SyntaxNode | null | undefined, query: string): string =>
   node == null ? '' : query.slice(node.from, node.to);
 
 /** Returns the grammar's name for the function that a node calls, such as `AbsentOverTime`. */

@@ -2,9 +2,9 @@
 import { compileSelector } from './selectors.ts';
 import { selectsOnlyErrors } from './statuses.ts';
 import {
-  findNodesByName,
+  findSyntaxNodesByName,
   getCalledFunctionName,
-  getNodeText,
+  getSyntaxNodeSourceText,
   hasSyntaxError,
   parseSyntaxTree,
   type SyntaxNode,
@@ -44,15 +44,15 @@ export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
   const edits: { from: number; to: number; text: string }[] = [];
   const selectors = new Set<string>();
   const displaySelectors = new Set<string>();
-  for (const node of findNodesByName(top, 'VectorSelector')) {
-    const selector = getNodeText(node, query);
+  for (const node of findSyntaxNodesByName(top, 'VectorSelector')) {
+    const selector = getSyntaxNodeSourceText(node, query);
     const anyStatus = toAnyStatusSelector(selector);
     if (anyStatus === null) continue;
     const part = findErrorCountExpression(node);
     if (part === null) continue;
     const before = query.slice(part.from, node.from);
     const after = query.slice(node.to, part.to);
-    const text = `((${getNodeText(part, query)}) or 0 * (${before}${anyStatus.text}${after}))`;
+    const text = `((${getSyntaxNodeSourceText(part, query)}) or 0 * (${before}${anyStatus.text}${after}))`;
     edits.push({ from: part.from, to: part.to, text });
     selectors.add(selector);
     displaySelectors.add(anyStatus.displaySelector);
@@ -128,15 +128,19 @@ export const toleratesEmptySelector = (
   selector: string,
   isFallback: (text: string) => boolean,
 ): boolean =>
-  findNodesByName(parseSyntaxTree(query), 'VectorSelector').every((occurrence) => {
-    if (getNodeText(occurrence, query) !== selector) return true;
+  findSyntaxNodesByName(parseSyntaxTree(query), 'VectorSelector').every((occurrence) => {
+    if (getSyntaxNodeSourceText(occurrence, query) !== selector) return true;
     for (let node = occurrence; node.parent !== null; node = node.parent) {
       const { parent } = node;
       if (['Absent', 'AbsentOverTime'].includes(getCalledFunctionName(parent) ?? '')) return true;
       const [left, right] = [parent.firstChild, parent.lastChild];
       const otherOperand = left !== null && left.from === node.from ? right : left;
       if (parent.getChild('Unless') !== null && otherOperand === left) return true;
-      if (parent.getChild('Or') !== null && otherOperand !== null && isFallback(getNodeText(otherOperand, query)))
+      if (
+        parent.getChild('Or') !== null &&
+        otherOperand !== null &&
+        isFallback(getSyntaxNodeSourceText(otherOperand, query))
+      )
         return true;
     }
     return false;

@@ -2,7 +2,7 @@ import { createFinding, type Finding } from '../findings/finding.ts';
 import type { BoundQuery, Sample } from '../model/sample.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../ports/metrics-provider.ts';
-import { formatQueryLocation } from '../rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../rules/metrics/message-format.ts';
 import type { Ms } from '../util/units.ts';
 import type { MetricDiscovery } from './scrape/check.ts';
 import { buildNeedsPrometheusFinding, isCounterQuery, type PodSource } from './scrape/index.ts';
@@ -30,7 +30,7 @@ export const combineMetricsProviders = (
   const providers: readonly MetricsProvider[] = throttled === null ? pods : [...pods, throttled];
   const providerByMetric: ProviderByMetric = new Map();
   return {
-    check: (queries, signal) => checkAllProviders(pods, throttled, providerByMetric, queries, signal),
+    check: (queries, signal) => checkQueriesAndAssignProviders(pods, throttled, providerByMetric, queries, signal),
     sample: async (queries, from, to, signal) => {
       const runQueries = (source: MetricsProvider, batch: readonly BoundQuery[]) =>
         source.sample(batch, from, to, signal);
@@ -116,7 +116,7 @@ interface FallbackPodSource {
  * Assigns each counter to the first pod scraper that exposes it. The remaining counters and all PromQL expressions are
  * checked against Prometheus.
  */
-const checkAllProviders = async (
+const checkQueriesAndAssignProviders = async (
   pods: readonly PodSource[],
   prometheus: MetricsProvider | null,
   providerByMetric: ProviderByMetric,
@@ -153,7 +153,7 @@ const checkAllProviders = async (
       ...podDiscovery.findings,
       ...(prometheusCheck?.findings ?? []),
       ...failedQueries.flatMap(({ metric }) => findingsByMissingMetric.get(metric) ?? []),
-      ...prometheusQueries.map(buildScrapeFallbackFinding),
+      ...prometheusQueries.map(buildFallbackToPrometheusFinding),
     ],
     notices: [...podDiscovery.notices, ...(prometheusCheck?.notices ?? [])],
     scrapeIntervalMs: findLongestInterval([intervalMs, prometheusCheck?.scrapeIntervalMs ?? null]),
@@ -221,13 +221,13 @@ const discoverMetricsOnPods = async (
 const hasErrorForMetric = ({ findings }: ProviderCheckResult, metric: string): boolean =>
   findings.some(
     ({ severity, where }) =>
-      severity === 'error' && (where === formatQueryLocation({ metric }) || where === 'prometheus'),
+      severity === 'error' && (where === formatMetricFindingLocation({ metric }) || where === 'prometheus'),
   );
 
-const buildScrapeFallbackFinding = ({ metric }: BoundQuery): Finding =>
+const buildFallbackToPrometheusFinding = ({ metric }: BoundQuery): Finding =>
   createFinding(
     'scrape-fallback',
-    formatQueryLocation({ metric }),
+    formatMetricFindingLocation({ metric }),
     'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
   );
 

@@ -91,12 +91,12 @@ export const listMetricsProviderNotices = (
   namespace: string,
 ): readonly Finding[] => {
   const notices: Finding[] = [];
-  if (scrape !== null) notices.push(buildProxyPermissionFinding('scrape', namespace));
-  if (scrapeRouter !== null) notices.push(buildProxyPermissionFinding('scrape-router', scrapeRouter.namespace));
+  if (scrape !== null) notices.push(buildPodsProxyPermissionFinding('scrape', namespace));
+  if (scrapeRouter !== null) notices.push(buildPodsProxyPermissionFinding('scrape-router', scrapeRouter.namespace));
   return notices;
 };
 
-const buildProxyPermissionFinding = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
+const buildPodsProxyPermissionFinding = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
   createFinding(
     'scrape-proxy-permission',
     where,

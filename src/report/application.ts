@@ -3,7 +3,7 @@ import { describeApplicationChanges, type PlannedApplication } from '../model/ap
 import { buildReportSection, type ReportSection } from './document.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
 
-export const buildApplicationChangesSection = (plan: PlannedApplication | undefined): ReportSection | null => {
+export const buildHelmOrApplyChangesSection = (plan: PlannedApplication | undefined): ReportSection | null => {
   if (plan === undefined) return null;
   const lines = describeApplicationChanges(plan).map(
     (line) => `- ${inlineTextToMarkdown(inlineText`${messageToInlineText(line)}`)}`,

@@ -8,10 +8,13 @@ import type { ReasonCode } from '../model/reason.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
 import type { Ms } from '../util/units.ts';
-import { buildApplicationChangesSection } from './application.ts';
+import { buildHelmOrApplyChangesSection } from './application.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
-import { buildControllerAnalysisSection, buildControllerReleaseSections } from './controllers/sections.ts';
+import {
+  buildExternalControllerAnalysisSection,
+  buildExternalControllerReportSections,
+} from './controllers/sections.ts';
 import {
   buildAnalysisDetailsSection,
   buildEventLogSection,
@@ -28,7 +31,7 @@ import {
   SUMMARY_SIZE_LIMIT,
 } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { renderHaltedRolloutAdvice, renderLastObservedState, renderPausedAutoscalerNote } from './halted.ts';
+import { renderAutoscalerNoteForPausedRollout, renderHaltedRolloutAdvice, renderLastObservedState } from './halted.ts';
 import { renderHeadlineMarkdown } from './headline.ts';
 import {
   boldText,
@@ -46,7 +49,7 @@ import { renderPreviewInstructions } from './preview.ts';
 import { buildFindingSections, buildRejectionSections } from './rejected.ts';
 import { buildResponseBreakdownSection } from './responses.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
-import { renderDryRunResults, renderRolloutStatusParagraphs, renderRolloutSubjectLine } from './sections.ts';
+import { renderDryRunResults, renderRolloutNameAndVersionsLine, renderRolloutStatusParagraphs } from './sections.ts';
 import { findReportedRollout, type ReportSubject } from './subject.ts';
 import { renderStepTable } from './table.ts';
 import { buildCheckWorkflowsSection, describeRunningChecks } from './workflows.ts';
@@ -92,14 +95,14 @@ const buildReportSections = (subject: ReportSubject, options: ReportOptions): re
   const diagnostics = 'signs' in subject ? subject.signs : undefined;
   if (rollout?.plan.engine !== undefined)
     return [
-      ...buildControllerReleaseSections(rollout, rollout.plan.engine, options.now),
+      ...buildExternalControllerReportSections(rollout, rollout.plan.engine, options.now),
       buildReportSection(null, [rollout.phase === 'rolled-back' ? ROLLBACK_DOCS_HINT : null]),
       ...buildPodDiagnosticsSections(rollout, diagnostics, options.podLines),
       buildWarningsSection(rollout.warnings),
       buildCommandAuditSection(rollout),
       buildPodLogsSection(options.pods, options.podLines),
       buildPreflightNotesSection(rollout),
-      buildControllerAnalysisSection(rollout),
+      buildExternalControllerAnalysisSection(rollout),
       buildEventLogSection(options.journal),
     ];
   if (rollout !== null) return buildRolloutSections(rollout, options, diagnostics);
@@ -111,7 +114,7 @@ const buildReportSections = (subject: ReportSubject, options: ReportOptions): re
   return [eventLog];
 };
 
-const renderNextStepAdvice = (reason: ReasonCode): string | null => {
+const renderWhatToDoNextAdvice = (reason: ReasonCode): string | null => {
   const advice = getNextStepForReason(reason);
   return advice === null
     ? null
@@ -129,10 +132,10 @@ const buildFirstReleaseSections = (
     ),
   ]),
   buildReportSection(null, [
-    status === 'planned' || status === 'promoted' ? null : renderNextStepAdvice(reason.code),
+    status === 'planned' || status === 'promoted' ? null : renderWhatToDoNextAdvice(reason.code),
     status === 'rolled-back' ? ROLLBACK_DOCS_HINT : null,
   ]),
-  buildApplicationChangesSection(application),
+  buildHelmOrApplyChangesSection(application),
   ...buildFindingSections(findings),
   buildPodLogsSection(pods, podLines, 'Pod'),
   role === null ? null : buildReportSection(inlineText`RBAC permissions`, [toMarkdownCodeBlock(role, 'yaml')]),
@@ -143,7 +146,7 @@ const buildRolloutSections = (
   options: ReportOptions,
   diagnostics: PodDiagnostics | undefined,
 ): readonly (ReportSection | null)[] => [
-  buildReportSection(null, [renderRolloutSubjectLine(rollout, options.now)]),
+  buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, options.now)]),
   buildReportSection(null, renderRolloutStatusParagraphs(rollout, options.now)),
   buildResponseBreakdownSection(rollout),
   ...buildPodDiagnosticsSections(rollout, diagnostics, options.podLines),
@@ -151,7 +154,7 @@ const buildRolloutSections = (
   buildReportSection(null, describeRunningChecks(rollout)),
   buildReportSection(null, [
     ...renderPausedRolloutNextSteps(rollout),
-    renderPausedAutoscalerNote(rollout),
+    renderAutoscalerNoteForPausedRollout(rollout),
     rollout.phase === 'halted' && !isApplicationReleaseIncomplete(rollout) ? renderLastObservedState(rollout) : null,
     ...renderHaltedRolloutAdvice(rollout),
   ]),
@@ -161,7 +164,7 @@ const buildRolloutSections = (
     rollout.steps.length === 0 && rollout.finishedAt !== null ? null : renderStepTable(rollout),
     renderControlCommandsHint(rollout),
   ]),
-  buildApplicationChangesSection(rollout.plan.target.application),
+  buildHelmOrApplyChangesSection(rollout.plan.target.application),
   buildWarningsSection(rollout.warnings),
   buildCommandAuditSection(rollout),
   buildPodLogsSection(options.pods, options.podLines),

@@ -58,7 +58,7 @@ const describePinnedAutoscaler = ({ plan: { target } }: Rollout): InlineText | n
 };
 
 /** Notes that the rollout's changes to the autoscaler stay in place while it is paused without a running job. */
-export const renderPausedAutoscalerNote = (rollout: Rollout): string | null => {
+export const renderAutoscalerNoteForPausedRollout = (rollout: Rollout): string | null => {
   const line = rollout.phase === 'left' ? describePinnedAutoscaler(rollout) : null;
   return line === null ? null : inlineTextToMarkdown(line);
 };
@@ -99,7 +99,7 @@ const listRouterCreatedResources = ({ made = [] }: Target): readonly string[] =>
   made.map((ref) => `${ref.plural}.${getApiGroup(ref)}/${ref.name}`);
 
 /** Lists the resources that were copied for the canary, as arguments for `kubectl delete`. */
-const listCanaryCopyResources = ({ companions }: Target): readonly string[] =>
+const listResourcesCopiedForCanary = ({ companions }: Target): readonly string[] =>
   companions.map(({ ref }) => `${ref.plural}${getApiGroup(ref) === '' ? '' : `.${getApiGroup(ref)}`}/${ref.name}`);
 
 /**
@@ -178,20 +178,20 @@ const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] =>
       return [
         inlineText`Finish with your own deploy step: update stable to the analysed image (${to}), then run ${inlineCode('command: resume')}.`,
         inlineText`Or finish without it: run ${promote}. It updates stable itself, then ${finish}.`,
-        describeHowToUndo(rollout, from),
+        describeHowToUndoHaltedRollout(rollout, from),
       ];
     case 'image-moved':
       return [
         inlineText`Stable pulled a different image under the same tag as the analysed one, so it ${isStableServingDuringUpdate(rollout) ? 'should get' : 'gets'} no traffic.${describeAnalysedImageIds(rollout)}`,
         inlineText`Finish: point the tag at the analysed image again, restart stable's pods${isStableServingDuringUpdate(rollout) ? '' : ' (they have no traffic)'}, then run ${promote}.`,
         inlineText`If the tag was not pushed again, this may be one image with two digests, which only the nodes' image lists show. Allow the job to list ${inlineCode('nodes')} (docs/guides/capacity.md), then run ${inlineCode('command: promote')}.`,
-        describeHowToUndo(rollout, from),
+        describeHowToUndoHaltedRollout(rollout, from),
         inlineText`To prevent this, release by digest or with immutable tags.`,
       ];
     default:
       return [
         inlineText`Finish: fix the cause named in the headline, then run ${promote}. It updates stable to ${to} if necessary, ${finish}.`,
-        describeHowToUndo(rollout, from),
+        describeHowToUndoHaltedRollout(rollout, from),
       ];
   }
 };
@@ -203,7 +203,7 @@ const describeAnalysedImageIds = ({ observation }: Rollout): InlineText => {
     : inlineText` The analysed image is ${joinInlineText(ids.map(inlineCode), ', ')}.`;
 };
 
-const describeHowToUndo = (rollout: Rollout, from: InlineText): InlineText => {
+const describeHowToUndoHaltedRollout = (rollout: Rollout, from: InlineText): InlineText => {
   const abort = inlineText`a job with ${inlineCode('command: abort')}`;
   if (!wouldAcceptCommand(rollout, 'abort'))
     return inlineText`Undo: finish first, then run a job with ${inlineCode('command: rollback')}.`;
@@ -233,11 +233,11 @@ const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
       ? formatShellCommandGroup('Takes effect at the next sweep or run', [buildKubectlAnnotateCommand(target, command)])
       : null;
   const isCommitted = rollout.committedAt !== null;
-  const revertStableGroup = isCommitted && isStableDeployedByUser(rollout) ? buildRevertStableGroup(rollout) : null;
+  const revertStableGroup = isCommitted && isStableDeployedByUser(rollout) ? formatRevertStableCommands(rollout) : null;
   const manualUndo = isCommitted
     ? renderShellCommandBlock(
         'Run each group only after the one before it has taken effect.',
-        buildManualUndoGroups(rollout),
+        formatManualRollbackCommands(rollout),
       )
     : [];
   return [
@@ -301,25 +301,25 @@ const buildCanaryRestoreCommands = (
   ];
 };
 
-const buildRevertStableGroup = (rollout: Rollout): string | null =>
+const formatRevertStableCommands = (rollout: Rollout): string | null =>
   isStableStillOnOldVersion(rollout)
     ? null
     : formatShellCommandGroup('Revert stable to the old version', buildRevertStableCommands(rollout));
 
-const buildManualUndoGroups = (rollout: Rollout): readonly (string | null)[] => {
-  const revertStableGroup = buildRevertStableGroup(rollout);
+const formatManualRollbackCommands = (rollout: Rollout): readonly (string | null)[] => {
+  const revertStableGroup = formatRevertStableCommands(rollout);
   // Without a command that first reverts stable, no undo commands are offered. The other commands would delete the
   // canary while it is the only version that serves traffic.
   if (revertStableGroup === null && !isStableStillOnOldVersion(rollout)) return [];
   const { target } = rollout.plan;
   return [
     revertStableGroup,
-    formatShellCommandGroup(getReturnTrafficTitle(target), buildReturnTrafficCommands(target)),
+    formatShellCommandGroup(describeHowToReturnTrafficToStable(target), buildReturnTrafficToStableCommands(target)),
     formatShellCommandGroup('Clean up once the canary gets no more requests', buildCleanupCommands(target)),
   ];
 };
 
-const buildReturnTrafficCommands = (target: Target): readonly (string | null)[] => [
+const buildReturnTrafficToStableCommands = (target: Target): readonly (string | null)[] => [
   ...target.routes.map((route) =>
     buildKubectlCommand(
       { ...target, namespace: route.namespace },
@@ -337,7 +337,7 @@ const buildCleanupCommands = (target: Target): readonly (string | null)[] => {
   if (target.pair === null) resourcesToDelete.push(`deployment/${target.canaryDeployment}`);
   else commands.push(...buildCanaryRestoreCommands(target, target.pair));
   if (target.canaryService !== null) resourcesToDelete.push(`service/${target.canaryService}`);
-  resourcesToDelete.push(...listCanaryCopyResources(target));
+  resourcesToDelete.push(...listResourcesCopiedForCanary(target));
   if (resourcesToDelete.length > 0) commands.push(buildKubectlCommand(target, 'delete', ...resourcesToDelete));
 
   commands.push(...buildAutoscalerRestoreCommands(target));
@@ -349,7 +349,7 @@ const buildCleanupCommands = (target: Target): readonly (string | null)[] => {
 const formatKubectlResourceType = ({ plural, apiVersion }: ObjectRef): string =>
   apiVersion === 'v1' ? plural : `${plural}.${apiVersion.split('/')[0] ?? ''}`;
 
-const getReturnTrafficTitle = ({ selectors }: Target): string =>
+const describeHowToReturnTrafficToStable = ({ selectors }: Target): string =>
   selectors === undefined
     ? 'Send 100% to stable and remove the canary backend from the route'
     : "Point the Service's selector back at stable's pods";

@@ -2,7 +2,7 @@
 
 import { findDelayedErrorCountProvider } from '../analysis/providers/planned-buckets.ts';
 import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
-import { REQUESTS_KEY, type RouteCounts, sumMatchingRouteCounts, sumOverRoutes } from '../model/readings.ts';
+import { REQUESTS_KEY, type RouteCounts, sumCountsOverHttpRoutes, sumMatchingRouteCounts } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import { isClientAbortStatus, isClientError } from '../promql/statuses.ts';
 import { formatCount } from '../util/format.ts';
@@ -28,8 +28,9 @@ const countClientErrors = (counts: RouteCounts): number => sumMatchingRouteCount
  */
 const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: MetricState): number => {
   if (counts === undefined || reason?.cause !== 'client-errors' || reason.metric !== name) return total.canary.failures;
-  const stableRate = countClientErrors(counts.stable) / Math.max(1, sumOverRoutes(counts.stable, REQUESTS_KEY));
-  const excess = countClientErrors(counts.canary) - stableRate * sumOverRoutes(counts.canary, REQUESTS_KEY);
+  const stableRate =
+    countClientErrors(counts.stable) / Math.max(1, sumCountsOverHttpRoutes(counts.stable, REQUESTS_KEY));
+  const excess = countClientErrors(counts.canary) - stableRate * sumCountsOverHttpRoutes(counts.canary, REQUESTS_KEY);
   return total.canary.failures + Math.max(0, Math.round(excess));
 };
 
@@ -64,7 +65,7 @@ const areCanaryCountsIncomplete = (
  * Returns the canary's request and failure counts, from the counter metric with the most failures. Returns null if the
  * canary got traffic but no metric counts requests.
  */
-export const computeCanaryHarm = (rollout: Rollout): CanaryHarm | null => {
+export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | null => {
   if (rollout.traffic.firstAt === null) return { requests: 0, failures: 0, isLowerBound: false, unanswered: null };
   const harms = rollout.metrics
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
@@ -83,7 +84,7 @@ export const computeCanaryHarm = (rollout: Rollout): CanaryHarm | null => {
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.traffic.firstAt === null) return null;
-  const harm = computeCanaryHarm(rollout);
+  const harm = countCanaryRequestsAndFailures(rollout);
   if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
   if (harm.unanswered !== null) {

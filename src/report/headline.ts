@@ -1,8 +1,8 @@
 import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
 import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
-import { hasPosition } from '../findings/position.ts';
+import { hasConfigPosition } from '../findings/position.ts';
 import { getRollbackRisk } from '../findings/rollback-risk.ts';
-import { isCountingCohortTraffic } from '../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../model/outcome.ts';
 import type { Plan } from '../model/plan.ts';
 import { PODS_METRIC_NAME } from '../model/pod-health.ts';
@@ -16,7 +16,7 @@ import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
 import { findCanaryStartError } from '../rollout/machine/describe-pods.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
-import { describeControllerStatus } from './controllers/describe.ts';
+import { describeExternalControllerStatus } from './controllers/describe.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {
   type InlineText,
@@ -54,7 +54,7 @@ import {
  * Describes at which weight and after how long a release by Flagger or Argo Rollouts ended. Returns an empty string if
  * no job saw it end, because both are then unknown.
  */
-const describeControllerReleaseEnd = (rollout: Rollout, now: Ms): string => {
+const describeFinalWeightAndDuration = (rollout: Rollout, now: Ms): string => {
   if (rollout.followed?.wasWatched !== true) return '';
   const step = getLatestStepRecord(rollout);
   return `${step === null ? '' : ` at ${formatWeight(step.weight)}`} after ${formatDuration(getRolloutElapsedMs(rollout, now))}`;
@@ -64,7 +64,7 @@ const describeControllerReleaseEnd = (rollout: Rollout, now: Ms): string => {
  * Builds the headline of a release that Flagger or Argo Rollouts runs. `workflowMetricCause` is shown if one of the
  * workflow's own metrics failed.
  */
-const buildControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause: InlineText): InlineText => {
+const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause: InlineText): InlineText => {
   const { plan, reason, step, followed } = rollout;
   const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
   const { to } = formatOldAndNewVersion(plan);
@@ -80,16 +80,16 @@ const buildControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause:
       ? workflowMetricCause
       : inlineText`: ${messageToInlineText(reason.text.replace(/\.$/, ''))}`;
   const stepText = followed?.standing.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
-  const statusText = inlineText`${messageToInlineText(describeControllerStatus(rollout))}${stepText}`;
+  const statusText = inlineText`${messageToInlineText(describeExternalControllerStatus(rollout))}${stepText}`;
   switch (rollout.phase) {
     case 'promoted':
       return inlineText`🟢 ${name}: ${to} promoted by ${title}${followed?.wasWatched === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
     case 'rolled-back':
       if (reason?.code === 'superseded')
-        return inlineText`⏹️ ${name}: ${to} superseded${describeControllerReleaseEnd(rollout, now)}${cause}`;
+        return inlineText`⏹️ ${name}: ${to} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
       return wasRolloutAborted(rollout)
-        ? inlineText`⏹️ ${name}: ${to} aborted${describeControllerReleaseEnd(rollout, now)}${cause}`
-        : inlineText`🔴 ${name}: ${to} rolled back${describeControllerReleaseEnd(rollout, now)}${cause}`;
+        ? inlineText`⏹️ ${name}: ${to} aborted${describeFinalWeightAndDuration(rollout, now)}${cause}`
+        : inlineText`🔴 ${name}: ${to} rolled back${describeFinalWeightAndDuration(rollout, now)}${cause}`;
     case 'rolling-back':
       return inlineText`🔴 ${name}: rolling back ${to}${cause} · waiting for ${title} to shift traffic back`;
     case 'halted':
@@ -159,7 +159,7 @@ export const buildPlanHeadline = (outcome: RunOutcome & { readonly kind: 'planne
  */
 export const buildReportHeadline = (subject: ReportSubject, now: Ms, cluster: string | null = null): InlineText => {
   if ('rollout' in subject && subject.rollout.plan.engine !== undefined)
-    return buildControllerHeadline(subject.rollout, now, formatReasonSuffix(subject.rollout, now));
+    return buildExternalControllerHeadline(subject.rollout, now, formatReasonSuffix(subject.rollout, now));
   switch (subject.kind) {
     case 'running':
       return buildRunningHeadline(subject.rollout, now);
@@ -185,7 +185,7 @@ export const renderHeadlineMarkdown = (subject: ReportSubject, now: Ms, cluster:
 export const formatCommitStatusDescription = (subject: ReportSubject, now: Ms, cluster: string | null = null): string =>
   truncateWithEllipsis(inlineTextToPlain(buildReportHeadline(subject, now, cluster)), 140);
 
-const formatPlanDeployment = ({ target, run }: Plan): InlineText =>
+const formatDeploymentNameFromPlan = ({ target, run }: Plan): InlineText =>
   formatDeploymentInCluster(target.deployment, run.cluster);
 
 /** Formats a reason as a clause of the headline, without its final full stop. */
@@ -196,18 +196,18 @@ const formatStepPosition = (rollout: Rollout): string =>
   `step ${Math.max(1, rollout.step + 1)} of ${Math.max(rollout.plan.steps.length, rollout.step + 1)}`;
 
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
-  const deployment = formatPlanDeployment(rollout.plan);
+  const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { to }] = [formatRollbackTargetVersion(rollout), formatOldAndNewVersion(rollout.plan)];
   switch (rollout.phase) {
     case 'preparing':
       return buildStartingHeadline(rollout);
     case 'promoting':
       if (rollout.undoes) {
-        return inlineText`🔴 ${deployment}: rolling back to ${from}${formatReasonSuffix(rollout, now)}${describeRollbackTraffic(rollout, from)}`;
+        return inlineText`🔴 ${deployment}: rolling back to ${from}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
       }
       return inlineText`🟡 ${deployment}: promoting ${to}: ${describePromotionStage(rollout)}`;
     case 'rolling-back':
-      return inlineText`🔴 ${deployment}: rolling back ${to}${formatReasonSuffix(rollout, now)}${describeRollbackTraffic(rollout, from)}`;
+      return inlineText`🔴 ${deployment}: rolling back ${to}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
     case 'progressing':
       return buildProgressingHeadline(rollout, now);
     default:
@@ -219,12 +219,12 @@ const buildStartingHeadline = (rollout: Rollout): InlineText => {
   const { from, to } = formatOldAndNewVersion(rollout.plan);
   const startError = findCanaryStartError(rollout);
   return startError === null
-    ? inlineText`🟡 ${formatPlanDeployment(rollout.plan)}: starting canary ${to} next to ${from}, no traffic yet`
-    : inlineText`🟠 ${formatPlanDeployment(rollout.plan)}: ${to} is not starting and has no traffic: ${messageToInlineText(startError)}`;
+    ? inlineText`🟡 ${formatDeploymentNameFromPlan(rollout.plan)}: starting canary ${to} next to ${from}, no traffic yet`
+    : inlineText`🟠 ${formatDeploymentNameFromPlan(rollout.plan)}: ${to} is not starting and has no traffic: ${messageToInlineText(startError)}`;
 };
 
 const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
-  const deployment = formatPlanDeployment(rollout.plan);
+  const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { to } = formatOldAndNewVersion(rollout.plan);
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText`🟠 ${deployment}: ${outage} · ${formatStepPosition(rollout)}`;
@@ -233,7 +233,7 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   if (wait !== null) return inlineText`🟠 ${deployment}: ${describeHoldReason(rollout, wait, weight, now)}`;
   if (rollout.checks)
     return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${to}, paused; checking its metrics once`;
-  if (isCountingCohortTraffic(rollout))
+  if (isCountingMatchedUserTraffic(rollout))
     return inlineText`🟡 ${deployment}: only the cohort is on ${to} · ${formatStepPosition(rollout)}`;
   const desiredWeight = rollout.traffic.wanted.canary;
   if (desiredWeight !== weight) {
@@ -305,7 +305,7 @@ const formatReasonSuffix = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, 
   return inlineText`: ${formatReasonClause(reason, now)}`;
 };
 
-const describeRollbackTraffic = (rollout: Rollout, from: InlineText): InlineText => {
+const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText` · ${outage}`;
   if (rollout.traffic.firstAt === null) return inlineText` · it never had traffic`;
@@ -314,7 +314,7 @@ const describeRollbackTraffic = (rollout: Rollout, from: InlineText): InlineText
 };
 
 const buildRolledBackHeadline = (rollout: Rollout, at: InlineText, now: Ms): InlineText => {
-  const release = inlineText`${formatPlanDeployment(rollout.plan)}: ${formatOldAndNewVersion(rollout.plan).to}`;
+  const release = inlineText`${formatDeploymentNameFromPlan(rollout.plan)}: ${formatOldAndNewVersion(rollout.plan).to}`;
   const outage = summariseStableOutage(rollout);
   const impact = outage === null ? inlineText`` : inlineText` · ${outage}`;
   if (!wasRolloutAborted(rollout))
@@ -327,14 +327,14 @@ const buildRolledBackHeadline = (rollout: Rollout, at: InlineText, now: Ms): Inl
 };
 
 const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
-  const deployment = formatPlanDeployment(rollout.plan);
+  const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { to } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
   switch (rollout.phase) {
     case 'promoted':
       return inlineText`🟢 ${deployment}: ${to} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}`;
     case 'rolled-back':
-      return buildRolledBackHeadline(rollout, describeRollbackMoment(rollout, durationText), now);
+      return buildRolledBackHeadline(rollout, describeWeightAndTimeAtRollback(rollout, durationText), now);
     case 'left':
       return buildPausedHeadline(rollout, now);
     default:
@@ -343,11 +343,11 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
 };
 
 /** Describes how far the rollout had come when it was rolled back, such as `at 20% after 3m`. */
-const describeRollbackMoment = (rollout: Rollout, durationText: string): InlineText => {
+const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string): InlineText => {
   const weight = rollout.committedAt === null ? (getLatestStepRecord(rollout)?.weight ?? null) : ALL_TRAFFIC;
   if (weight === null || rollout.traffic.firstAt === null)
     return inlineText`after ${durationText}, before it had traffic`;
-  const share = isCountingCohortTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
+  const share = isCountingMatchedUserTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
   return inlineText`${share} after ${durationText}`;
 };
 
@@ -371,7 +371,7 @@ const formatSkippedStepsSuffix = (rollout: Rollout): string => {
  * the last job.
  */
 const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
-  const deployment = formatPlanDeployment(rollout.plan);
+  const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { to } = formatOldAndNewVersion(rollout.plan);
   const { paused, finishedAt } = rollout;
   const until = paused === null ? '' : ` until ${formatUtcTimeToMinute(getPauseDeadline(rollout, paused.since), now)}`;
@@ -442,7 +442,7 @@ const buildRejectedHeadline = (
   cluster: string | null,
 ): InlineText => {
   const name = formatDeploymentInCluster(outcome.subject?.deployment ?? 'canary-rollout', cluster);
-  const configErrorCount = outcome.findings.filter(hasPosition).length;
+  const configErrorCount = outcome.findings.filter(hasConfigPosition).length;
   if (configErrorCount > 0) {
     return inlineText`⚪ ${name}: nothing was touched: ${configErrorCount === 1 ? '1 error' : `${configErrorCount} errors`} in the configuration`;
   }

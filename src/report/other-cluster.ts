@@ -16,7 +16,7 @@ export type OtherClusterReport = {
 
 const OTHER_CLUSTER_TEXT = 'is also released in another cluster, or its namespace was recreated';
 
-const describeOtherReportLocation = (report: OtherClusterReport): InlineText => {
+const describeOtherClusterReportLocation = (report: OtherClusterReport): InlineText => {
   if (report.kind === 'status')
     return inlineText`The other release has the commit status ${inlineCode(report.taken)}, this one ${inlineCode(report.own)}.`;
   const comment = 'its own comment';
@@ -33,7 +33,10 @@ export const buildOtherClusterSection = (reports: readonly OtherClusterReport[])
   const lines = [...Map.groupBy(reports, ({ deployment }) => deployment)].map(([deployment, deploymentReports]) => {
     const warning = inlineText`⚠️ ${inlineCode(deployment)} ${OTHER_CLUSTER_TEXT}.`;
     return inlineTextToMarkdown(
-      joinInlineText([warning, ...deploymentReports.map(describeOtherReportLocation), NAME_CLUSTERS_ADVICE], ' '),
+      joinInlineText(
+        [warning, ...deploymentReports.map(describeOtherClusterReportLocation), NAME_CLUSTERS_ADVICE],
+        ' ',
+      ),
     );
   });
   return buildReportSection(null, lines);

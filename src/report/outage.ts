@@ -1,7 +1,7 @@
 // Report text for an outage in which stable has no ready pod. Some routers need one to reach either stable or the
 // canary.
 import type { Rollout } from '../model/rollout.ts';
-import { describeStableRequirement, findUnmetStableRequirement } from '../model/serving.ts';
+import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../model/serving.ts';
 import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
 
 /**
@@ -9,7 +9,7 @@ import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
  * poll showed no such outage.
  */
 export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
-  const requirement = findUnmetStableRequirement(rollout);
+  const requirement = findUnmetNeedForReadyStablePod(rollout);
   if (requirement === null) return null;
   const verb = requirement.unless === undefined ? 'get' : 'may get';
   return inlineText`all users ${verb} ${String(requirement.status)}, because stable has no ready pod`;
@@ -20,9 +20,9 @@ export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
  * such outage.
  */
 export const explainStableOutage = (rollout: Rollout): InlineText | null => {
-  const requirement = findUnmetStableRequirement(rollout);
+  const requirement = findUnmetNeedForReadyStablePod(rollout);
   if (requirement === null) return null;
-  return inlineText`Stable has no ready pod. ${messageToInlineText(describeStableRequirement(requirement))}. First get one stable pod ready.`;
+  return inlineText`Stable has no ready pod. ${messageToInlineText(describeRouterNeedForReadyStablePod(requirement))}. First get one stable pod ready.`;
 };
 
 /**
@@ -32,5 +32,5 @@ export const explainStableOutage = (rollout: Rollout): InlineText | null => {
 export const adviseKeepingStablePodReady = ({ plan }: Rollout): InlineText => {
   const requirement = plan.abilities.needsReadyStable;
   if (requirement == null) return inlineText``;
-  return inlineText` Keep one stable pod ready, because ${messageToInlineText(describeStableRequirement(requirement))}.`;
+  return inlineText` Keep one stable pod ready, because ${messageToInlineText(describeRouterNeedForReadyStablePod(requirement))}.`;
 };

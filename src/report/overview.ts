@@ -6,7 +6,7 @@ import type { Rollout, Wait } from '../model/rollout.ts';
 import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
-import { describeControllerStatus } from './controllers/describe.ts';
+import { describeExternalControllerStatus } from './controllers/describe.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import {
   buildWorkflowRunLink,
@@ -158,7 +158,7 @@ export const buildRolloutOverviewSections = (
     { title: 'Weight', align: 'right', cell: ({ rollout }) => formatWeightCell(rollout) },
     { title: 'Step', align: 'right', cell: ({ rollout }) => formatStepCell(rollout) },
     { title: 'Version', align: 'left', cell: ({ rollout }) => formatVersionChangeCell(rollout) },
-    { title: 'Run', align: 'left', cell: (entry) => describeRolloutOwner(entry, now) },
+    { title: 'Run', align: 'left', cell: (entry) => describeWhoRunsRollout(entry, now) },
     {
       title: 'Action taken',
       align: 'left',
@@ -166,7 +166,9 @@ export const buildRolloutOverviewSections = (
       cell: ({ note }) => (note === null ? EMPTY_INLINE_TEXT : messageToInlineText(note)),
     },
   ];
-  const shownEntries = rollouts.toSorted((a, b) => rankByUrgency(a) - rankByUrgency(b)).slice(0, MAX_TABLE_ROWS);
+  const shownEntries = rollouts
+    .toSorted((a, b) => rankRolloutByUrgency(a) - rankRolloutByUrgency(b))
+    .slice(0, MAX_TABLE_ROWS);
   const blocks = [renderMarkdownTable(columns, shownEntries)];
   if (rollouts.length > MAX_TABLE_ROWS) blocks.push(`and ${rollouts.length - MAX_TABLE_ROWS} more`);
   if (reason.code === 'handed-over') blocks.push('The report of that run shows the outcome.');
@@ -174,7 +176,7 @@ export const buildRolloutOverviewSections = (
   return [buildReportSection(null, blocks)];
 };
 
-const rankByUrgency = (entry: RolloutEntry): number => {
+const rankRolloutByUrgency = (entry: RolloutEntry): number => {
   if (entry.failed) return 0;
   if (isRolloutOrphaned(entry) || entry.rollout?.phase === 'halted') return 1;
   return 2;
@@ -218,7 +220,7 @@ export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText =
   const { rollout } = entry;
   if (rollout === null) return inlineText`its state cannot be read`;
   if (rollout.plan.engine !== undefined)
-    return inlineText`${messageToInlineText(describeControllerStatus(rollout))}${formatReasonSuffix(rollout)}`;
+    return inlineText`${messageToInlineText(describeExternalControllerStatus(rollout))}${formatReasonSuffix(rollout)}`;
   switch (rollout.phase) {
     case 'preparing':
       return inlineText`starting the canary, no traffic yet`;
@@ -299,7 +301,7 @@ export const formatVersionChangeCell = (rollout: Rollout | null): InlineText => 
   return joinInlineText([from, to], ' → ');
 };
 
-const describeRolloutOwner = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): InlineText => {
+const describeWhoRunsRollout = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): InlineText => {
   const run = runUrl === null ? null : (buildWorkflowRunLink(runUrl) ?? inlineText`${runUrl}`);
   if (rollout?.plan.engine !== undefined) return inlineText`${rollout.plan.engine.title}`;
   if (lock === 'held') return run ?? inlineText`a run without a URL`;

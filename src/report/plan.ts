@@ -2,9 +2,9 @@ import { markdownTable } from 'markdown-table';
 import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
 import {
   computeMinHoldForProviderDelay,
-  findAwaitedMetricsProvider,
-  getMaxBucketWaitPerRollout,
-  getMaxBucketWaitPerStep,
+  findDelayedMetricsProviderToAwait,
+  getMaxMetricsBucketWaitPerRollout,
+  getMaxMetricsBucketWaitPerStep,
 } from '../analysis/providers/planned-buckets.ts';
 import { computeMinStepDuration } from '../analysis/query-windows.ts';
 import type {
@@ -22,7 +22,7 @@ import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
 import type { Plan, PlannedStep, Target } from '../model/plan.ts';
-import { findStableTrafficCause } from '../model/serving.ts';
+import { findWhyStableServesDuringUpdate } from '../model/serving.ts';
 import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { roundOffFloatError } from '../promql/arithmetic.ts';
@@ -37,8 +37,8 @@ import {
   formatWeight,
 } from '../util/format.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { buildApplicationChangesSection } from './application.ts';
-import { describeControllerRole } from './controllers/sections.ts';
+import { buildHelmOrApplyChangesSection } from './application.ts';
+import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
 import {
@@ -94,7 +94,8 @@ const buildForecastSections = (plan: Plan, forecast: Forecast | null): readonly 
     inlineTextToMarkdown(boldText(title)),
     lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n'),
   ];
-  if (hasHistory) blocks.push(renderDetectionTable(metricsWithHistory), renderDetectionTableLegend(metricsWithHistory));
+  if (hasHistory)
+    blocks.push(renderDetectableRegressionsTable(metricsWithHistory), renderDetectionTableLegend(metricsWithHistory));
   for (const advice of forecast.advice) blocks.push(`💡 ${inlineTextToMarkdown(describeForecastAdvice(plan, advice))}`);
   return [buildReportSection(null, blocks)];
 };
@@ -127,22 +128,26 @@ const describeBacktestResult = (
     metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInlineText(metricTexts, ', ')}.`;
   const summary = inlineText`Backtest: ${resultText}, and ${held} more held temporarily (${method}).${failedMetricsNote}${smallSampleNote}`;
   if (!isTooMany) return [summary];
-  return [inlineText`⚠️ ${summary}`, describeBacktestRemedies(backtest.remedies, metricsWithHistory)];
+  return [inlineText`⚠️ ${summary}`, describeHowToReduceFalsePositives(backtest.remedies, metricsWithHistory)];
 };
 
-const describeBacktestRemedies = (
+const describeHowToReduceFalsePositives = (
   remedies: readonly BacktestRemedy[],
   metricsWithHistory: readonly MetricWithHistory[],
 ): InlineText => {
   if (remedies.length === 0)
     return inlineText`No tested setting brings that below 1 in 30, because failure rates differ too much between pods. Set ${inlineCode('dry-run: true')} on the metric until they even out.`;
   const remedyTexts = remedies.map(
-    (remedy) => inlineText`${formatRemedySetting(remedy, metricsWithHistory)} (${remedy.rolledBack} rolled back)`,
+    (remedy) =>
+      inlineText`${formatSettingToReduceFalsePositives(remedy, metricsWithHistory)} (${remedy.rolledBack} rolled back)`,
   );
   return inlineText`Settings that would have helped: ${joinInlineText(remedyTexts, '; ')}.`;
 };
 
-const formatRemedySetting = (remedy: BacktestRemedy, metricsWithHistory: readonly MetricWithHistory[]): InlineText => {
+const formatSettingToReduceFalsePositives = (
+  remedy: BacktestRemedy,
+  metricsWithHistory: readonly MetricWithHistory[],
+): InlineText => {
   if (remedy.kind === 'strict') return inlineText`${inlineCode('odds: strict')}`;
   if (remedy.kind === 'floor')
     return inlineText`${inlineCode(`floor: ${formatRoundedPercent(remedy.floor)}`)} for ${inlineCode(remedy.metric)}`;
@@ -157,10 +162,10 @@ const describeMetricForecast = (metric: MetricForecast, { askedMs }: Forecast): 
     ? inlineText`${inlineCode(metric.name)} (dry run)`
     : inlineText`${inlineCode(metric.name)}`;
   if (!hasMetricHistory(metric)) return inlineText`${name}: ${explainMissingForecast(metric, askedMs)}`;
-  return inlineText`${name}: ${formatRequestRate(metric.requestsPerSecond)} requests/s, ${describeHistoricalFailureRate(metric)}${describeBurstsAndTolerance(metric)} ${describeTotalFailureCost(metric)}`;
+  return inlineText`${name}: ${formatRequestRate(metric.requestsPerSecond)} requests/s, ${describeHistoricalFailureRate(metric)}${describeFailureBurstsAndTolerance(metric)} ${describeTotalFailureCost(metric)}`;
 };
 
-const describeBurstsAndTolerance = ({ phi, tolerance, rates }: MetricWithHistory): InlineText => {
+const describeFailureBurstsAndTolerance = ({ phi, tolerance, rates }: MetricWithHistory): InlineText => {
   if (rates.every(({ failures }) => failures === 0)) return inlineText``;
   const [noun, verb] = rates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow requests', 'be slow'];
   const overdispersion =
@@ -207,19 +212,19 @@ const describeTotalFailureCost = ({ cost, rates }: MetricWithHistory): InlineTex
 
 const formatFailureCost = ({ requests, ms }: TotalFailureCost): string =>
   `${formatCount(requests)} requests in ${formatDuration(ms)}`;
-const formatCostReduction = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): string =>
+const formatReductionInFailedRequests = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): string =>
   `from ${formatFailureCost(currentCost)} to ${formatFailureCost(improvedCost)}`;
 
 // --- Detectable regressions -------------------------------------------------------
 
-const renderDetectionTable = (metricsWithHistory: readonly MetricWithHistory[]): string => {
+const renderDetectableRegressionsTable = (metricsWithHistory: readonly MetricWithHistory[]): string => {
   const columns = metricsWithHistory.slice(0, MAX_METRIC_COLUMNS);
   const steps = columns[0]?.steps ?? [];
   const rows = steps.map(({ weight, ms }, index) => [
     String(index + 1),
     formatWeight(weight),
     formatDuration(ms),
-    ...columns.map((metric) => formatDetectionCell(metric.steps[index]?.sights ?? [])),
+    ...columns.map((metric) => formatDetectableRegressions(metric.steps[index]?.sights ?? [])),
   ]);
   const wholePlanRow = ['', 'whole plan', formatDuration(steps.reduce((sum, { ms }) => sum + ms, 0))];
   return markdownTable(
@@ -235,7 +240,7 @@ const renderDetectionTable = (metricsWithHistory: readonly MetricWithHistory[]):
         ),
       ],
       ...rows,
-      [...wholePlanRow, ...columns.map((metric) => formatDetectionCell(metric.whole))],
+      [...wholePlanRow, ...columns.map((metric) => formatDetectableRegressions(metric.whole))],
     ],
     { align: ['r', 'r', 'r', ...columns.map(() => 'l')], alignDelimiters: false },
   );
@@ -245,7 +250,7 @@ const renderDetectionTable = (metricsWithHistory: readonly MetricWithHistory[]):
  * Summarises which regression sizes a step detects reliably, possibly and not at all, such as `5x in 30s, 3x maybe, 2x
  * missed`.
  */
-const formatDetectionCell = (detections: readonly Detection[]): string => {
+const formatDetectableRegressions = (detections: readonly Detection[]): string => {
   const reliable = detections.find(({ isSure, ms }) => isSure && ms !== null);
   const smaller = detections.slice(0, reliable === undefined ? detections.length : detections.indexOf(reliable));
   const possible = smaller.find(({ ms }) => ms !== null);
@@ -274,7 +279,7 @@ const renderDetectionTableLegend = (metricsWithHistory: readonly MetricWithHisto
 const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText => {
   switch (advice.kind) {
     case 'first-weight':
-      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatCostReduction(advice.now, advice.better)}.`;
+      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.better)}.`;
     case 'interval': {
       const currentText =
         advice.now === null ? inlineText`only a total failure is` : inlineText`only ${advice.now}x is`;
@@ -284,7 +289,7 @@ const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText 
     case 'little-traffic':
       return inlineText`There is too little traffic to reliably detect a ${advice.worse}x regression with steps of any practical length. This plan protects against a total failure.`;
     case 'sooner':
-      return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatCostReduction(advice.now, advice.better)}.`;
+      return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.better)}.`;
   }
 };
 
@@ -414,7 +419,7 @@ const PREFLIGHT_POLLS = 2;
 const formatProviderDelaySuffix = (plan: Plan, step: number): string => {
   if (computeMinHoldForProviderDelay(plan, step) === 0) return '';
   const minMs = computeMinStepDuration(plan, step);
-  return ` (${formatDuration(minMs)} to ${formatDuration(minMs + getMaxBucketWaitPerStep(plan))} with the provider's delay)`;
+  return ` (${formatDuration(minMs)} to ${formatDuration(minMs + getMaxMetricsBucketWaitPerStep(plan))} with the provider's delay)`;
 };
 
 /**
@@ -426,9 +431,9 @@ const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly stri
   if (provider === undefined) return [];
   const { name, bucketMs, delayMs, requests } = provider;
   const totalRequests =
-    requests * (PREFLIGHT_POLLS + Math.ceil((durationMs + getMaxBucketWaitPerRollout(plan)) / bucketMs));
+    requests * (PREFLIGHT_POLLS + Math.ceil((durationMs + getMaxMetricsBucketWaitPerRollout(plan)) / bucketMs));
   const waitText =
-    findAwaitedMetricsProvider(plan) === null
+    findDelayedMetricsProviderToAwait(plan) === null
       ? 'No step waits for it, because none of its metrics can trigger a rollback.'
       : 'Each step waits for its last bucket, so a bad release keeps its traffic at least that long.';
   return [
@@ -442,9 +447,9 @@ const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly stri
  * forecast, planned changes and RBAC permissions.
  */
 export const buildPlanReportSections = (details: PlanDetails): readonly (ReportSection | null)[] => [
-  buildReportSection(null, [renderPlanSubjectLine(details.plan)]),
+  buildReportSection(null, [renderPlanNameAndVersionsLine(details.plan)]),
   ...buildFindingSections(details.findings),
-  buildApplicationChangesSection(details.plan.target.application),
+  buildHelmOrApplyChangesSection(details.plan.target.application),
   buildReportSection(null, [renderPlannedStepsTable(details.plan)]),
   buildReportSection(null, [
     `A healthy release takes at least ${formatDuration(details.durationMs)}${details.peak === null ? '' : ` and runs up to ${describePeakResources(details.peak)}`}.`,
@@ -476,7 +481,7 @@ const describePeakResources = ({ pods, cpu, memory }: PeakResources): string => 
   return `${pods} canary and stable pods at a time, ${requestsText}`;
 };
 
-const renderPlanSubjectLine = ({ target, run, fromImages, ...plan }: Plan): string => {
+const renderPlanNameAndVersionsLine = ({ target, run, fromImages, ...plan }: Plan): string => {
   const { from, to } = formatOldAndNewVersion({ target, run, fromImages, ...plan });
   const parts: InlineText[] = [
     inlineText`${inlineCode(`${target.namespace}/${target.deployment}`)}`,
@@ -492,7 +497,7 @@ const renderPlanSubjectLine = ({ target, run, fromImages, ...plan }: Plan): stri
  * lost.
  */
 const describeRolloutPolicies = (plan: Plan): readonly string[] => {
-  if (plan.engine !== undefined) return [inlineTextToMarkdown(describeControllerRole(plan, plan.engine))];
+  if (plan.engine !== undefined) return [inlineTextToMarkdown(describeWhatExternalControllerRuns(plan, plan.engine))];
   const lines = [
     describePlannedJobEnd(plan),
     describePlannedApprovals(plan),
@@ -519,7 +524,7 @@ const describePlannedSmokeTests = ({ smoke = [], abilities }: Plan): InlineText 
 
 const describeInPlacePromotion = (plan: Plan): InlineText | null => {
   const lastStep = plan.steps.at(-1);
-  if (findStableTrafficCause(plan) === 'helm')
+  if (findWhyStableServesDuringUpdate(plan) === 'helm')
     return inlineText`The chart has the route or the autoscaler, so all traffic returns to stable before Helm runs. Users get the old version until stable's rolling update has replaced it.`;
   if (!isStableUpdatedInPlace(plan) || lastStep === undefined) return null;
   return inlineText`After the last step stable is updated in place, by its own rolling update, while the canary keeps ${formatWeight(lastStep.weight)} (${inlineCode('promote-at: last-step')}).`;

@@ -1,10 +1,10 @@
-import { formatCohortCurlOption } from '../model/cohort-text.ts';
+import { formatCurlHeaderOrCookieOption } from '../model/cohort-text.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { Cohort } from '../model/traffic.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown } from './inline.ts';
 
-const describeCohortMatcher = ({ kind, name, value }: Cohort): InlineText =>
+const describeHeaderOrCookieMatch = ({ kind, name, value }: Cohort): InlineText =>
   kind === 'header'
     ? inlineText`the header ${inlineCode(`${name}: ${value}`)}`
     : inlineText`the cookie ${inlineCode(`${name}=${value}`)}`;
@@ -12,8 +12,8 @@ const describeCohortMatcher = ({ kind, name, value }: Cohort): InlineText =>
 const describePreviewAnalysis = (isExcluded: boolean): string =>
   isExcluded ? 'These requests are excluded from the analysis.' : 'These requests are analysed like user traffic.';
 
-const describeCohortAnalysis = (cohort: Cohort): InlineText =>
-  inlineText`The cohort is every request with ${describeCohortMatcher(cohort)} (${inlineCode('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
+const describeMatchedRequestsAnalysis = (cohort: Cohort): InlineText =>
+  inlineText`The cohort is every request with ${describeHeaderOrCookieMatch(cohort)} (${inlineCode('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
 
 /**
  * Describes which requests get the new version before other users, by header or cookie. Returns null if neither
@@ -22,8 +22,8 @@ const describeCohortAnalysis = (cohort: Cohort): InlineText =>
 export const describePlannedPreview = ({ target: { preview } }: Plan): InlineText | null => {
   if (preview === undefined) return null;
   return preview.match === true
-    ? describeCohortAnalysis(preview.cohort)
-    : inlineText`Starting before the first step, requests with ${describeCohortMatcher(preview.cohort)} get the new version (${inlineCode('preview')}). ${describePreviewAnalysis(preview.own !== null)}`;
+    ? describeMatchedRequestsAnalysis(preview.cohort)
+    : inlineText`Starting before the first step, requests with ${describeHeaderOrCookieMatch(preview.cohort)} get the new version (${inlineCode('preview')}). ${describePreviewAnalysis(preview.own !== null)}`;
 };
 
 /**
@@ -39,15 +39,15 @@ const isPreviewAvailable = ({ phase, traffic }: Rollout): boolean =>
  */
 export const renderPreviewInstructions = (rollout: Rollout): string | null => {
   const { preview } = rollout.plan.target;
-  if (preview?.match === true) return inlineTextToMarkdown(describeCohortAnalysis(preview.cohort));
+  if (preview?.match === true) return inlineTextToMarkdown(describeMatchedRequestsAnalysis(preview.cohort));
   if (preview === undefined || !isPreviewAvailable(rollout)) return null;
   // The command uses `-L`, because many sites redirect from http to https.
-  const curlCommand = `curl -L ${formatCohortCurlOption(preview.cohort)} ${preview.address ?? 'HOST'}`;
+  const curlCommand = `curl -L ${formatCurlHeaderOrCookieOption(preview.cohort)} ${preview.address ?? 'HOST'}`;
   const hostNote =
     preview.address === undefined
       ? inlineText`, replacing ${inlineCode('HOST')} with your site's address`
       : inlineText``;
   return inlineTextToMarkdown(
-    inlineText`${boldText(inlineText`Try the new version`)}: ${inlineCode(curlCommand)}${hostNote}. Any request with ${describeCohortMatcher(preview.cohort)} gets it.`,
+    inlineText`${boldText(inlineText`Try the new version`)}: ${inlineCode(curlCommand)}${hostNote}. Any request with ${describeHeaderOrCookieMatch(preview.cohort)} gets it.`,
   );
 };

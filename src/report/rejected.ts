@@ -2,7 +2,7 @@ import { markdownTable } from 'markdown-table';
 import { getFindingAdvice } from '../findings/advice-by-reason.ts';
 import type { Finding } from '../findings/finding.ts';
 import { withRuleId } from '../findings/finding.ts';
-import { type ConfigFinding, hasPosition } from '../findings/position.ts';
+import { type ConfigFinding, hasConfigPosition } from '../findings/position.ts';
 import type { RunOutcome } from '../model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
@@ -19,8 +19,8 @@ const MAX_SNIPPET_LENGTH = 20_000;
 export const buildRejectionSections = (
   outcome: RunOutcome & { readonly kind: 'rejected' },
 ): readonly (ReportSection | null)[] => [
-  buildReportSection(null, renderConfigErrorsTable(outcome.findings.filter(hasPosition))),
-  ...buildFindingSections(outcome.findings.filter((finding) => !hasPosition(finding))),
+  buildReportSection(null, renderConfigErrorsTable(outcome.findings.filter(hasConfigPosition))),
+  ...buildFindingSections(outcome.findings.filter((finding) => !hasConfigPosition(finding))),
   buildReportSection(null, [outcome.reason.code === 'lock-held' ? LOCK_HELD_ADVICE : null]),
   buildReportSection(null, [
     `<sub>${inlineTextToMarkdown(inlineText`Reason code ${inlineCode(outcome.reason.code)}`)}</sub>`,

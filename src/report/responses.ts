@@ -6,14 +6,14 @@ import {
   FAILED_KEY,
   getRouteCount,
   LATENCY_SUM_KEY,
-  listCountedLatencyBounds,
-  listCountedRoutes,
+  listHistogramBoundsInCounts,
+  listHttpRoutesInRequestCounts,
   parseRouteCountKey,
   REQUESTS_KEY,
   type RouteCounts,
+  sumCountsOverHttpRoutes,
   sumMatchingRouteCounts,
-  sumOverRoutes,
-  toLatencyBoundCountKey,
+  toSlowRequestCountKey,
 } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { LatencySpec } from '../model/spec.ts';
@@ -39,14 +39,14 @@ const formatStatusDistribution = (counts: RouteCounts): string => {
     isHttpStatusOrZero,
   );
   const statusCounts = statuses
-    .map((status) => ({ status, count: sumOverRoutes(counts, status) }))
+    .map((status) => ({ status, count: sumCountsOverHttpRoutes(counts, status) }))
     .filter(({ count }) => count > 0);
   return statusCounts
     .sort((a, b) => b.count - a.count)
     .slice(0, MAX_STATUSES_SHOWN)
     .map(({ status, count }) => {
       const name = isClientAbortStatus(status) ? `${status} no response` : status;
-      return `${name} (${formatRatio(count / sumOverRoutes(counts, REQUESTS_KEY))})`;
+      return `${name} (${formatRatio(count / sumCountsOverHttpRoutes(counts, REQUESTS_KEY))})`;
     })
     .join(', ');
 };
@@ -79,7 +79,7 @@ const describeWorstRoutes = (
     countRequests(counts, route) === 0 ? 'no requests' : formatRate(count(counts, route), countRequests(counts, route));
   const estimateErrorsAtStableRate = (route: string): number =>
     (count(stable, route) / Math.max(1, countRequests(stable, route))) * countRequests(canary, route);
-  return listCountedRoutes(canary)
+  return listHttpRoutesInRequestCounts(canary)
     .map((route) => ({ route, excess: count(canary, route) - 2 * estimateErrorsAtStableRate(route) }))
     .filter(({ route, excess }) => route !== '' && excess >= minExcess)
     .sort((a, b) => b.excess - a.excess)
@@ -96,7 +96,7 @@ const describeSlowestRoutes = ({ canary, stable }: CountsByVersion, unitMs: numb
   const computeMeanMs: RouteCounter = (counts, route) =>
     (unitMs * getRouteCount(counts, LATENCY_SUM_KEY, route)) / getRouteCount(counts, REQUESTS_KEY, route);
   const formatMs = (value: number): string => formatNumber(Number(value.toPrecision(2)), 'ms');
-  return listCountedRoutes(canary)
+  return listHttpRoutesInRequestCounts(canary)
     .map((route) => ({
       route,
       own: computeMeanMs(canary, route),
@@ -135,7 +135,7 @@ export const describeAffectedRoutes = ({ reason, plan, metrics }: Rollout): Inli
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
     return inlineText`${allRoutesText}. Requests without a response cannot be broken down by path.`;
   const counts = metrics.find(({ name }) => name === spec.name)?.counts;
-  if (counts === undefined || listCountedRoutes(counts.canary).every((route) => route === ''))
+  if (counts === undefined || listHttpRoutesInRequestCounts(counts.canary).every((route) => route === ''))
     return inlineText`${allRoutesText}. This metric is not broken down by path.`;
   const countBadResponses = reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures;
   const routes =
@@ -157,10 +157,10 @@ const buildWorstRoutesLine = (counts: CountsByVersion): InlineText | null => {
  * result is "under" or "over" that bound.
  */
 const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: number): string => {
-  const slowerRequests = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
-  const bounds = listCountedLatencyBounds(counts).map((bound) => ({
+  const slowerRequests = (1 - rank) * sumCountsOverHttpRoutes(counts, REQUESTS_KEY);
+  const bounds = listHistogramBoundsInCounts(counts).map((bound) => ({
     bound: bound * unitMs,
-    above: sumOverRoutes(counts, toLatencyBoundCountKey(bound)),
+    above: sumCountsOverHttpRoutes(counts, toSlowRequestCountKey(bound)),
   }));
   const index = bounds.findIndex(({ above }) => above <= slowerRequests);
   const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
@@ -176,16 +176,16 @@ const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: numb
  */
 export const formatLatencyQuantile = (spec: LatencySpec, counts: RouteCounts, rank: number): string | null => {
   const unitMs = getMsPerHistogramUnit(spec);
-  return unitMs === null || sumOverRoutes(counts, REQUESTS_KEY) === 0
+  return unitMs === null || sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0
     ? null
     : formatHistogramQuantile(counts, rank, unitMs);
 };
 
 const computeMeanLatency = (counts: RouteCounts): number =>
-  sumOverRoutes(counts, LATENCY_SUM_KEY) / sumOverRoutes(counts, REQUESTS_KEY);
+  sumCountsOverHttpRoutes(counts, LATENCY_SUM_KEY) / sumCountsOverHttpRoutes(counts, REQUESTS_KEY);
 
 const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
-  if (sumOverRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
+  if (sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
   const mean =
     computeMeanLatency(counts) > 0
       ? `, mean ${formatNumber(Number((computeMeanLatency(counts) * unitMs).toPrecision(2)), 'ms')}`
@@ -199,10 +199,10 @@ const describeLatencyComparison = (
   { latency, counts }: MetricState,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
-  if (unitMs === null || counts === undefined || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
+  if (unitMs === null || counts === undefined || sumCountsOverHttpRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
   const { canary, stable } = counts;
   const isFaster =
-    sumOverRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
+    sumCountsOverHttpRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
     computeMeanLatency(canary) > 0 &&
     computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
     (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
@@ -254,14 +254,17 @@ const warnIfCanaryServedTooMany = (
     addRouteCounts(responses.map((step) => step.stable)),
   ];
   const due = responses.reduce((sum, step) => sum + step.due, 0);
-  const routeCounts = listCountedRoutes(stable)
+  const routeCounts = listHttpRoutesInRequestCounts(stable)
     .filter((route) => route !== '')
     .map((route) => ({
       where: inlineText` on ${inlineCode(route)}`,
       answered: getRouteCount(canary, REQUESTS_KEY, route),
-      due: (due * getRouteCount(stable, REQUESTS_KEY, route)) / sumOverRoutes(stable, REQUESTS_KEY),
+      due: (due * getRouteCount(stable, REQUESTS_KEY, route)) / sumCountsOverHttpRoutes(stable, REQUESTS_KEY),
     }));
-  const excess = [{ where: inlineText``, answered: sumOverRoutes(canary, REQUESTS_KEY), due }, ...routeCounts].find(
+  const excess = [
+    { where: inlineText``, answered: sumCountsOverHttpRoutes(canary, REQUESTS_KEY), due },
+    ...routeCounts,
+  ].find(
     (candidate) =>
       isRequestCountUnexpected(candidate.answered, candidate.due) && candidate.answered > 1.25 * candidate.due,
   );

@@ -5,7 +5,7 @@ import { REASONS, type Reason } from '../model/reason.ts';
 import type { Rollout, StepRecord } from '../model/rollout.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import { assertNever } from '../util/units.ts';
-import { computeCanaryHarm } from './harm.ts';
+import { countCanaryRequestsAndFailures } from './harm.ts';
 import { buildLoadResultOutput, type ResultLoad } from './load.ts';
 import { formatIsoTimestamp } from './numbers.ts';
 import { buildOpenRolloutsOutput, type ResultRollout } from './overview.ts';
@@ -205,9 +205,9 @@ const buildStepResult = (rollout: Rollout, step: StepRecord): ResultStep => ({
   ),
 });
 
-const buildHarmResult = (rollout: Rollout | null): ResultJson['harm'] => {
+const buildCanaryFailureCountsOutput = (rollout: Rollout | null): ResultJson['harm'] => {
   if (rollout === null) return { canaryRequests: 0, canaryFailures: 0 };
-  const harm = computeCanaryHarm(rollout);
+  const harm = countCanaryRequestsAndFailures(rollout);
   return {
     canaryRequests: harm?.requests ?? null,
     canaryFailures: harm?.failures ?? null,
@@ -251,7 +251,7 @@ export const buildResultOutput = (
     reason: text,
     rollout: buildRolloutResult(outcome, cluster),
     steps: rollout?.steps.map((step) => buildStepResult(rollout, step)) ?? [],
-    harm: buildHarmResult(rollout),
+    harm: buildCanaryFailureCountsOutput(rollout),
     warnings: listOutcomeWarnings(outcome),
     findings: [...earlyFindings, ...listOutcomeFindings(outcome)].map(({ rule, severity, where, message }) => ({
       rule,

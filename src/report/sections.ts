@@ -2,10 +2,10 @@
 
 import { formatFailureRates } from '../analysis/verdict-text.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
-import { isCountingCohortTraffic } from '../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
 import type { ContainerImage } from '../model/plan.ts';
 import type { Rollout, UnanalysedPeriod, Wait } from '../model/rollout.ts';
-import { findReadyStableRequirement } from '../model/serving.ts';
+import { findRouterNeedForReadyStablePod } from '../model/serving.ts';
 import { isAwaitingApproval } from '../rollout/machine/waiting.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
@@ -74,7 +74,7 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
  * traffic to analyse.
  */
 const describeAnalysisDuringWait = (rollout: Rollout): string => {
-  if (isCountingCohortTraffic(rollout) && rollout.traffic.wanted.cohort !== null)
+  if (isCountingMatchedUserTraffic(rollout) && rollout.traffic.wanted.cohort !== null)
     return 'The cohort stays on the new version, and a total failure still triggers a rollback.';
   if (rollout.traffic.wanted.canary === 0) return 'No user gets the new version meanwhile.';
   return 'The analysis continues at this weight, and can still trigger a rollback.';
@@ -115,7 +115,7 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
   const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
   return rollout.committedAt === null
     ? [notAnalysedNote, describePauseExpiry(rollout, since, now)]
-    : [describeRequiredDeployStep(rollout), notAnalysedNote, describeDeployWaitExpiry(rollout, since, now)];
+    : [describeRequiredDeployStep(rollout), notAnalysedNote, describeDeadlineForUserDeployStep(rollout, since, now)];
 };
 
 const describePauseExpiry = (rollout: Rollout, since: Ms, now: Ms): InlineText => {
@@ -147,8 +147,8 @@ const describeRequiredDeployStep = (rollout: Rollout): InlineText => {
   return inlineText`${boldText(inlineText`Now update the Deployment ${target.deployment} with your own deploy step`)} (Helm, Kustomize, a GitOps commit) to exactly what was analysed: ${analysedText}. ${meanwhile} and ${describeCanaryCleanup(target, 'one')}.`;
 };
 
-const describeDeployWaitExpiry = (rollout: Rollout, since: Ms, now: Ms): InlineText =>
-  inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findReadyStableRequirement(rollout.plan) === null ? 'serving' : 'its weight'}.`;
+const describeDeadlineForUserDeployStep = (rollout: Rollout, since: Ms, now: Ms): InlineText =>
+  inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findRouterNeedForReadyStablePod(rollout.plan) === null ? 'serving' : 'its weight'}.`;
 
 const MAX_GAPS_SHOWN = 5;
 
@@ -172,7 +172,7 @@ const formatAnalysisGap = ({ from, to }: UnanalysedPeriod): string =>
     : `${formatClockMinute(from)} to ${formatUtcTimeToMinute(to, from)} (${formatDuration(to - from)})`;
 
 /** Renders a line such as "`shop/checkout` · `1.4.1` → `1.4.2` · since 10:02 UTC · run 812". */
-export const renderRolloutSubjectLine = (rollout: Rollout, now: Ms): string => {
+export const renderRolloutNameAndVersionsLine = (rollout: Rollout, now: Ms): string => {
   const { target, run } = rollout.plan;
   const { from, to } = formatOldAndNewVersion(rollout.plan);
   const parts: InlineText[] = [
@@ -289,7 +289,7 @@ const describePromotedImage = (rollout: Rollout): InlineText | null => {
  * True if the user's own canary Deployment has its original replicas again. It must also run its original images, or
  * stable's new ones after a promotion.
  */
-const isExistingCanaryRestored = ({ phase, plan, observation }: Rollout): boolean => {
+const isUserProvidedCanaryRestored = ({ phase, plan, observation }: Rollout): boolean => {
   const { pair, images } = plan.target;
   const canary = observation?.canary ?? null;
   if (pair === null || canary === null) return false;
@@ -314,7 +314,7 @@ const describeCompletedCleanup = (rollout: Rollout): InlineText | null => {
   if (observation === null) return null;
   const parts: InlineText[] = [];
   if (observation.canary === null) parts.push(inlineText`canary resources deleted`);
-  if (isExistingCanaryRestored(rollout))
+  if (isUserProvidedCanaryRestored(rollout))
     parts.push(
       inlineText`${inlineCode(target.canaryDeployment)} scaled back to ${formatCount(target.pair?.replicas ?? 0)} replicas`,
     );

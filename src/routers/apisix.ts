@@ -9,7 +9,7 @@ import {
   type ResourceKind,
   toCacheKey,
 } from '../kube/objects/objects.ts';
-import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
+import { buildLabelsForCanaryObject } from '../kube/objects/tracking.ts';
 import type { Target } from '../model/plan.ts';
 import type { Cohort, Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
@@ -191,7 +191,7 @@ const previewRoute: PreviewRouteAdapter = {
       ...spec,
       http: stableRules.map((rule) => buildPreviewRule(rule, service, cohort)),
     });
-    return ok({ labels: buildLabelsForCopy(object), fields: { spec: copy } });
+    return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec: copy } });
   },
   address: (object, service) => {
     const rule = listHttpRules(object).find((candidate) => hasBackendForService(candidate, service));
@@ -353,7 +353,7 @@ const checkTrafficSplitPlugin = (route: WeightedRoute): readonly Finding[] =>
  * of the service's requests: https://github.com/api7/adc at 1c37ce4 (libs/differ/src/differv3.ts, order) and
  * https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua, access).
  */
-const buildTransientErrorsFinding = (route: WeightedRoute): Finding =>
+const buildApisixTransientErrorsFinding = (route: WeightedRoute): Finding =>
   createRouteFinding(
     'apisix-transient-errors',
     route,
@@ -372,7 +372,7 @@ const checkApisixRoute: NonNullable<RouteAdapter['check']> = (route, serviceName
   if (isRolloutStarted) return findings;
 
   findings.push(
-    buildTransientErrorsFinding(route),
+    buildApisixTransientErrorsFinding(route),
     ...checkStreamRules(route, serviceNames),
     ...checkBackendSubsets(route),
     ...checkTrafficSplitPlugin(route),

@@ -159,7 +159,7 @@ const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] =
  * Rejects a ServiceSplitter whose split for stable sets a subset, a partition or another namespace. A copy of that
  * split would not route to the canary correctly.
  */
-const checkStableSplitScope = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+const checkStableSplitSubsetAndNamespace = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
   const splits = getServiceSplitterSpec(route.object).splits ?? [];
   const findings: Finding[] = [];
@@ -212,7 +212,7 @@ const checkServiceSplitter: NonNullable<RouteAdapter['check']> = (route, service
   return [
     ...checkSplitterSynced(route),
     ...checkMigrateEntryAnnotation(route),
-    ...checkStableSplitScope(route, serviceNames),
+    ...checkStableSplitSubsetAndNamespace(route, serviceNames),
     ...checkSplitterNameMatchesService(route, serviceNames),
   ];
 };

@@ -2,8 +2,8 @@ import type { Finding } from '../findings/finding.ts';
 import { findStatusCondition } from '../kube/objects/conditions.ts';
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../kube/objects/json-patch.ts';
 import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
-import { findCohortService } from '../model/cohort.ts';
-import { buildCohortCookiePattern } from '../model/cohort-text.ts';
+import { findServiceForHeaderOrCookieRoute } from '../model/cohort.ts';
+import { buildCookieHeaderRegex } from '../model/cohort-text.ts';
 import type { Cohort, Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../util/shape.ts';
@@ -98,13 +98,13 @@ const listHeaderConditions = ({ conditions = [] }: HttpProxyRoute): readonly Hea
  * because Contour supports `regex` only since 1.26 (changelogs/CHANGELOG-v1.26.0.md). An older version would ignore a
  * lone `regex` condition, and send all users to the preview.
  */
-const buildCohortConditions = (cohort: Cohort): readonly MatchCondition[] => {
+const buildPreviewMatchConditions = (cohort: Cohort): readonly MatchCondition[] => {
   const { kind, name, value } = cohort;
   return kind === 'header'
     ? [{ header: { name, exact: value } }]
     : [
         { header: { name: 'Cookie', contains: `${name}=${value}` } },
-        { header: { name: 'Cookie', regex: buildCohortCookiePattern(cohort) } },
+        { header: { name: 'Cookie', regex: buildCookieHeaderRegex(cohort) } },
       ];
 };
 
@@ -115,7 +115,7 @@ const buildCohortConditions = (cohort: Cohort): readonly MatchCondition[] => {
 const isPreviewRoute = (route: HttpProxyRoute, targetService: string | null, cohort: Cohort | undefined): boolean => {
   if (cohort === undefined || !listRouteServices(route).some(({ name }) => name === targetService)) return false;
   const conditions = (route.conditions ?? []).map(toCanonicalJson);
-  return buildCohortConditions(cohort).some((condition) => conditions.includes(toCanonicalJson(condition)));
+  return buildPreviewMatchConditions(cohort).some((condition) => conditions.includes(toCanonicalJson(condition)));
 };
 
 /** Finds stable's backend in a route if it gets traffic. If no backend has a weight, Contour splits traffic evenly. */
@@ -133,7 +133,7 @@ const buildPreviewRoute = (
 ): Json =>
   cloneJsonWithChanges({
     ...route,
-    conditions: [...(route.conditions ?? []), ...buildCohortConditions(cohort)],
+    conditions: [...(route.conditions ?? []), ...buildPreviewMatchConditions(cohort)],
     services: [
       { ...expandServiceNamePlaceholder(entry), name: targetService, weight: 1 },
       { ...entry, weight: 0 },
@@ -228,7 +228,7 @@ const previewRules: PreviewRulesAdapter = {
       const entry = findActiveStableBackend(route, service);
       return entry === null ? [] : [{ route, entry }];
     });
-    const cohortConditions = buildCohortConditions(cohort);
+    const cohortConditions = buildPreviewMatchConditions(cohort);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
     const matchesOnCohortHeader = ({ route }: { readonly route: HttpProxyRoute }): boolean =>
       listHeaderConditions(route).some(({ name }) => name?.toLowerCase() === header.toLowerCase());
@@ -309,7 +309,7 @@ const parseHttpProxyRules: RouteAdapter['parseRules'] = (object, serviceNames) =
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const routeRules: RouteRule[] = [];
   for (const [index, route] of listHttpProxyRoutes(object).entries()) {
-    if (isPreviewRoute(route, findCohortService(serviceNames), serviceNames.preview?.cohort)) continue;
+    if (isPreviewRoute(route, findServiceForHeaderOrCookieRoute(serviceNames), serviceNames.preview?.cohort)) continue;
     const text = `spec.routes[${index}].services`;
     const services = isRecord(routes[index]) ? (route.services ?? []) : null;
     const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);

@@ -1,8 +1,8 @@
 import type { Finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import { parseServiceHost, replaceServiceInHost } from '../kube/objects/service-host.ts';
-import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
-import { buildCohortCookiePattern } from '../model/cohort-text.ts';
+import { buildLabelsForCanaryObject } from '../kube/objects/tracking.ts';
+import { buildCookieHeaderRegex } from '../model/cohort-text.ts';
 import type { Cohort } from '../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import { asCount, asRecord, asString, toCanonicalJson } from '../util/shape.ts';
@@ -78,9 +78,9 @@ const formatAddressForService = ({ scheme, host, port }: MappingServiceAddress, 
  * Adds the preview's header or cookie match to a Mapping. A regex must match the whole header value, because Envoy uses
  * safe_regex.
  */
-const withCohortCondition = (spec: MappingSpec, cohort: Cohort): MappingSpec => {
+const withPreviewHeaderMatch = (spec: MappingSpec, cohort: Cohort): MappingSpec => {
   if (cohort.kind === 'header') return { ...spec, headers: { ...asRecord(spec.headers), [cohort.name]: cohort.value } };
-  return { ...spec, regex_headers: { ...asRecord(spec.regex_headers), Cookie: buildCohortCookiePattern(cohort) } };
+  return { ...spec, regex_headers: { ...asRecord(spec.regex_headers), Cookie: buildCookieHeaderRegex(cohort) } };
 };
 
 const hasHeaderCondition = ({ headers, regex_headers }: MappingSpec, name: string): boolean =>
@@ -88,7 +88,7 @@ const hasHeaderCondition = ({ headers, regex_headers }: MappingSpec, name: strin
     .flatMap((conditions) => Object.keys(asRecord(conditions)))
     .some((header) => header.toLowerCase() === name.toLowerCase());
 
-const sumConditionLengths = (conditions: unknown, isPattern = false): number =>
+const sumMatchConditionLengths = (conditions: unknown, isPattern = false): number =>
   Object.entries(asRecord(conditions)).reduce(
     (sum, [name, value]) => sum + name.length + (asString(value) ?? '*').length + (isPattern ? 1 : 0),
     0,
@@ -110,8 +110,9 @@ const computeMappingPrecedence = (spec: MappingSpec): { readonly headers: number
     ...asRecord(spec.headers),
   };
   return {
-    headers: sumConditionLengths(exactHeaders) + sumConditionLengths(spec.regex_headers, true),
-    parameters: sumConditionLengths(spec.query_parameters) + sumConditionLengths(spec.regex_query_parameters, true),
+    headers: sumMatchConditionLengths(exactHeaders) + sumMatchConditionLengths(spec.regex_headers, true),
+    parameters:
+      sumMatchConditionLengths(spec.query_parameters) + sumMatchConditionLengths(spec.regex_query_parameters, true),
   };
 };
 
@@ -139,8 +140,8 @@ const previewRoute: PreviewRouteAdapter = {
     if (hasHeaderCondition(spec, header)) return problem(`it already matches on the header ${header}`);
     // The preview needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
     const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_preview` } : {};
-    const copy = cloneJsonWithChanges({ ...withCohortCondition(spec, cohort), ...stats });
-    return ok({ labels: buildLabelsForCopy(object), fields: { spec: copy } });
+    const copy = cloneJsonWithChanges({ ...withPreviewHeaderMatch(spec, cohort), ...stats });
+    return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec: copy } });
   },
   address: (object) => {
     const spec = getMappingSpec(object);
@@ -153,7 +154,7 @@ const previewRoute: PreviewRouteAdapter = {
    */
   describeObstacle: ({ object, siblings }, cohort) => {
     const spec = getMappingSpec(object);
-    const copy = withCohortCondition(spec, cohort);
+    const copy = withPreviewHeaderMatch(spec, cohort);
     const conflictingMapping = siblings.find((sibling) => {
       const otherSpec = getMappingSpec(sibling);
       return (
@@ -241,7 +242,7 @@ const isServingMapping = ({ shadow, host_redirect }: MappingSpec): boolean => sh
 const formatHostAndPrefix = ({ hostname, host, prefix }: MappingSpec): string =>
   truncateQuotedText(`${asString(hostname) ?? asString(host) ?? '*'}${asString(prefix) ?? ''}`, 80);
 
-const findMappingLocations: SiblingRouteAdapter['findLocations'] = (object, namespace, service) => {
+const findMappingPathsToService: SiblingRouteAdapter['findLocations'] = (object, namespace, service) => {
   const spec = getMappingSpec(object);
   if (asString(spec.service) === null || asString(spec.prefix) === null)
     return problem('spec.service or spec.prefix is missing');
@@ -380,12 +381,12 @@ const mappingAdapter: SiblingRouteAdapter = {
   parts: 100,
   nameLimit: 253,
   readsSiblings: true,
-  findLocations: findMappingLocations,
+  findLocations: findMappingPathsToService,
   listBackends: (object) => [asString(getMappingSpec(object).service) ?? ''],
   routesToService: (object) => (getMappingSpec(object).weight === 0 ? false : null),
   // The labels are copied because Emissary's Hosts select Mappings by label.
   copy: (object, { canaryService }) => ({
-    labels: buildLabelsForCopy(object),
+    labels: buildLabelsForCanaryObject(object),
     fields: { spec: buildCanaryMappingSpec(object, canaryService) },
   }),
   // `ambassador_id` selects one of several Emissary installations:

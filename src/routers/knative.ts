@@ -10,15 +10,15 @@ import {
   type PatchOperation,
 } from '../kube/objects/json-patch.ts';
 import {
+  findConditionOfCurrentGeneration,
   findTrafficEntryIndexes,
-  findUpToDateCondition,
   getKnativeTemplate,
   getLatestReadyRevision,
   isSameKnativeTemplate,
   KNATIVE_SERVICE_KIND,
   type KnativeTrafficEntry,
   parseKnativeTrafficEntries,
-  pinEntryToRevision,
+  pinTrafficEntryToRevision,
   readKnativeTraffic,
   type TrafficEntryIndexes,
 } from '../kube/objects/knative.ts';
@@ -31,12 +31,12 @@ import {
   toCacheKey,
 } from '../kube/objects/objects.ts';
 import type { Target } from '../model/plan.ts';
-import { toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
+import { buildTrafficSplitFromWeight, type Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { formatWeight } from '../util/format.ts';
 import { asRecord, toCanonicalJson } from '../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../util/units.ts';
-import { checkRouteMetadata, createRouteFinding, isClaimedByRollout } from './base/findings.ts';
+import { checkRouteMetadata, createRouteFinding, isRouteAnnotatedByThisRollout } from './base/findings.ts';
 import { listRouteKindPermissions } from './base/kinds.ts';
 import { buildFencingTokenTest } from './base/patches.ts';
 
@@ -77,7 +77,7 @@ interface KnativeRoute extends TrafficEntryIndexes {
   readonly stableEntryServesCanary: boolean;
 }
 
-const findOriginalServingEntry = (original: Json | undefined, ref: ObjectRef): KnativeTrafficEntry | null =>
+const findOriginalTrafficTarget = (original: Json | undefined, ref: ObjectRef): KnativeTrafficEntry | null =>
   parseKnativeTrafficEntries(asRecord(original)[toCacheKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
 
 const readKnativeRoute = (cache: ObjectCache, target: Target, original?: Json): Result<KnativeRoute, string> => {
@@ -88,7 +88,7 @@ const readKnativeRoute = (cache: ObjectCache, target: Target, original?: Json): 
   const entries = readKnativeTraffic(object);
   if (entries === null)
     return problem(`${formatObjectRef(ref)}: spec.traffic is not a list of revisions with integer percentages`);
-  const tag = findOriginalServingEntry(original, ref)?.tag ?? entries.find(({ percent }) => percent > 0)?.tag ?? '';
+  const tag = findOriginalTrafficTarget(original, ref)?.tag ?? entries.find(({ percent }) => percent > 0)?.tag ?? '';
   const indexes = findTrafficEntryIndexes(entries, target, tag);
   const rolloutIndexes = [indexes.stable, indexes.canary];
   const otherPercent = entries.reduce(
@@ -163,7 +163,7 @@ const planKnativeTraffic: TrafficRouter['planTraffic'] = (cache, target, desired
   // The canary has no entry at 0%, because a revision that is not ready blocks the whole traffic list, whatever its
   // percentage (pkg/reconciler/route/traffic/traffic.go, addRevisionTarget). Stable keeps its entry, so that its
   // revision is not garbage collected.
-  const newEntries = [pinEntryToRevision(currentEntry, target.succeeds?.stable ?? '', TOTAL_PERCENT - percent)];
+  const newEntries = [pinTrafficEntryToRevision(currentEntry, target.succeeds?.stable ?? '', TOTAL_PERCENT - percent)];
   if (percent !== 0) newEntries.push({ revisionName: target.canaryDeployment, latestRevision: false, percent });
   return ok([buildTrafficListPatch(route.value, guard, replaceStableAndCanaryEntries(route.value, newEntries))]);
 };
@@ -201,7 +201,7 @@ const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard
   // The Knative traffic entries for stable and the canary were edited outside the rollout. The rollback therefore
   // replaces the whole `spec.traffic` list, provided that it has not changed since it was read.
   const list = replaceStableAndCanaryEntries(route, [
-    pinEntryToRevision(currentEntry, target.succeeds?.stable ?? '', total),
+    pinTrafficEntryToRevision(currentEntry, target.succeeds?.stable ?? '', total),
   ]);
   return [
     buildJsonPatchRequest(ref, [
@@ -244,14 +244,14 @@ const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, orig
     getLatestReadyRevision(object) === target.canaryDeployment ||
     isSameKnativeTemplate(getKnativeTemplate(object), target.succeeds?.released);
   if (currentEntry === undefined || (currentEntry.revision === '' && route.canary < 0)) return [];
-  const originalEntry = findOriginalServingEntry(original, route.ref);
+  const originalEntry = findOriginalTrafficTarget(original, route.ref);
   const name = isPromoted ? target.canaryDeployment : (target.succeeds?.stable ?? '');
   const canUseOriginalEntry =
     originalEntry !== null &&
     (originalEntry.revision === '' ? isPromoted || !isLatestRejected : originalEntry.revision === name);
   const entry = canUseOriginalEntry
     ? { ...originalEntry.fields, percent: total }
-    : pinEntryToRevision(originalEntry ?? currentEntry, name, total);
+    : pinTrafficEntryToRevision(originalEntry ?? currentEntry, name, total);
   const list = replaceStableAndCanaryEntries(route, [entry as Json]);
   if (toCanonicalJson(list) === toCanonicalJson(entries.map(trafficEntryToJson))) return [];
   return [buildTrafficListPatch(route, guard, list)];
@@ -320,7 +320,7 @@ const checkKnativeService: TrafficRouter['check'] = (cache, target) => {
     const exists = target.routes.some((ref) => getCachedObject(cache, ref) !== null);
     return [createFinding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
   }
-  if (isClaimedByRollout(route.value, target)) return checkRouteMetadata(route.value);
+  if (isRouteAnnotatedByThisRollout(route.value, target)) return checkRouteMetadata(route.value);
   return [...checkRouteMetadata(route.value), ...checkTrafficBeforeRollout(route.value, target)];
 };
 
@@ -340,7 +340,7 @@ const verifyKnativeTraffic: TrafficRouter['verify'] = (cache, target, desiredTra
       `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
     );
   const { object, ref } = route.value;
-  const routesReady = findUpToDateCondition(object, 'RoutesReady');
+  const routesReady = findConditionOfCurrentGeneration(object, 'RoutesReady');
   if (!isConditionTrue(routesReady)) {
     const details = formatReasonAndMessage(routesReady);
     return createPendingVerification(
@@ -394,7 +394,7 @@ export const knativeRouter: TrafficRouter = {
     const route = readKnativeRoute(cache, target, original);
     if (!route.ok) return route;
     const share = readCanaryShare(route.value);
-    return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
+    return share.ok ? ok(buildTrafficSplitFromWeight(share.value)) : share;
   },
   planTraffic: planKnativeTraffic,
   planRollback: planKnativeRollback,

@@ -2,8 +2,8 @@ import type { Finding } from '../findings/finding.ts';
 import { buildAddOperation } from '../kube/objects/json-patch.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
-import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
-import { buildCohortCookiePattern } from '../model/cohort-text.ts';
+import { buildLabelsForCanaryObject } from '../kube/objects/tracking.ts';
+import { buildCookieHeaderRegex } from '../model/cohort-text.ts';
 import type { Cohort } from '../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import { asRecord, asString, toCanonicalJson } from '../util/shape.ts';
@@ -126,10 +126,10 @@ const resolveMeshServiceRef = (
 };
 
 /** Kuma requires header names in lower case (api/common/v1alpha1/header.go, HeaderName). */
-const buildCohortHeaderMatch = (cohort: Cohort): KumaHeaderMatch =>
+const buildKumaPreviewHeaderMatch = (cohort: Cohort): KumaHeaderMatch =>
   cohort.kind === 'header'
     ? { type: 'Exact', name: cohort.name.toLowerCase(), value: cohort.value }
-    : { type: 'RegularExpression', name: 'cookie', value: buildCohortCookiePattern(cohort) };
+    : { type: 'RegularExpression', name: 'cookie', value: buildCookieHeaderRegex(cohort) };
 
 interface LocatedRule {
   readonly text: string;
@@ -201,7 +201,7 @@ const previewRoute: PreviewRouteAdapter = {
   handlesKind: ({ kind }) => kind === 'MeshHTTPRoute',
   copy: (object, service, cohort) => {
     const namespace = object.metadata.namespace ?? '';
-    const condition = buildCohortHeaderMatch(cohort);
+    const condition = buildKumaPreviewHeaderMatch(cohort);
     const spec = getMeshRouteSpec(object);
     const routesToStable = (rule: KumaRule): boolean => listActiveRefsToService(rule, service, namespace).length > 0;
 
@@ -221,7 +221,7 @@ const previewRoute: PreviewRouteAdapter = {
     }
     if (previewDestinations.length === 0) return problem(`no rule routes to Service ${service}`);
 
-    const labels = Object.entries(buildLabelsForCopy(object)).filter(([key]) => !isKumaGeneratedLabel(key));
+    const labels = Object.entries(buildLabelsForCanaryObject(object)).filter(([key]) => !isKumaGeneratedLabel(key));
     return ok({
       labels: Object.fromEntries(labels),
       fields: { spec: cloneJsonWithChanges({ ...spec, to: previewDestinations }) },
@@ -287,7 +287,7 @@ const isRedirectRule = (rule: KumaRule): boolean =>
  * Lists the Kuma rules that target stable's Service but have no backendRefs. They route to all of its ports, and have
  * no backend to copy for the canary.
  */
-const listImplicitStableRules = (object: KubeObject, serviceNames: ServiceNames): readonly LocatedRule[] =>
+const listStableRulesWithoutBackendRefs = (object: KubeObject, serviceNames: ServiceNames): readonly LocatedRule[] =>
   (listPolicyRulesWithPaths(object) ?? []).filter(({ destination, rule }) => {
     if (listBackendRefs(rule).length > 0 || isRedirectRule(rule)) return false;
     const namespace = object.metadata.namespace ?? serviceNames.namespace;
@@ -295,7 +295,7 @@ const listImplicitStableRules = (object: KubeObject, serviceNames: ServiceNames)
   });
 
 const checkRulesWithoutBackendRefs = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
-  listImplicitStableRules(object, serviceNames).map(({ text }) =>
+  listStableRulesWithoutBackendRefs(object, serviceNames).map(({ text }) =>
     createRouteFinding(
       'kuma-no-backend-refs',
       { ref },
@@ -382,7 +382,8 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   parseRules: parseKumaRouteRules,
-  routesOutsideRules: (object, serviceNames) => listImplicitStableRules(object, serviceNames).length > 0 || null,
+  routesOutsideRules: (object, serviceNames) =>
+    listStableRulesWithoutBackendRefs(object, serviceNames).length > 0 || null,
   insert: (_rule, stable, { canary }, { namespace, canaryService }) => {
     const serviceRef = resolveMeshServiceRef(stable.fields, namespace);
     const entry: Record<string, unknown> = { ...stable.fields };

@@ -18,10 +18,10 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../kube/objects/objects.ts';
-import { isExistingCanaryUnchanged } from '../kube/objects/pair.ts';
+import { isExistingCanaryOnOriginalImages } from '../kube/objects/pair.ts';
 import type { Target } from '../model/plan.ts';
-import { computePodShare, countCanaryPodsForWeight } from '../model/pod-share.ts';
-import { toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
+import { computeCanaryShareOfPods, countCanaryPodsForWeight } from '../model/pod-share.ts';
+import { buildTrafficSplitFromWeight, type Verification } from '../model/traffic.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { formatWeight } from '../util/format.ts';
@@ -56,7 +56,7 @@ const readDeploymentReplicas = (deployment: KubeObject | null): number | null =>
  * 0 until the rollout has changed it.
  */
 const countDesiredCanaryPods = (target: Target, canary: KubeObject | null): number =>
-  canary === null || isExistingCanaryUnchanged(target, canary) ? 0 : (readDeploymentReplicas(canary) ?? 0);
+  canary === null || isExistingCanaryOnOriginalImages(target, canary) ? 0 : (readDeploymentReplicas(canary) ?? 0);
 
 const readOriginalStableReplicas = (original: Json | undefined): number =>
   asCount(asRecord(original)['stableReplicas']) ?? 0;
@@ -65,7 +65,7 @@ const readOriginalStableReplicas = (original: Json | undefined): number =>
  * Returns the stable replica count from which the canary's pod count is computed. It is the larger of stable's current
  * count and its count at the start of the rollout.
  */
-const computeBaselineReplicas = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
+const computeBaselineStableReplicas = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
   Math.max(
     readOriginalStableReplicas(original),
     readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target))) ?? 0,
@@ -85,18 +85,18 @@ const computePlannedCanaryShare = (
   if (originalReplicas > 0 && stableReplicas > originalReplicas) {
     const estimatedPods = Math.floor((canaryReplicas * originalReplicas) / stableReplicas);
     for (const pods of [estimatedPods, estimatedPods + 1]) {
-      const share = computePodShare(pods, originalReplicas);
+      const share = computeCanaryShareOfPods(pods, originalReplicas);
       if (countCanaryPodsForWeight(share, stableReplicas) === canaryReplicas) return share;
     }
   }
-  return computePodShare(canaryReplicas, stableReplicas);
+  return computeCanaryShareOfPods(canaryReplicas, stableReplicas);
 };
 
 const readCurrentReplicaShare: TrafficRouter['readTraffic'] = (cache, target, original) => {
   const stableReplicas = readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target)));
   if (stableReplicas === null) return problem(`${formatObjectRef(buildStableDeploymentRef(target))} does not exist`);
   const canaryReplicas = countDesiredCanaryPods(target, getCachedObject(cache, buildCanaryDeploymentRef(target)));
-  return ok(toWeightOnlyTraffic(computePlannedCanaryShare(canaryReplicas, stableReplicas, original)));
+  return ok(buildTrafficSplitFromWeight(computePlannedCanaryShare(canaryReplicas, stableReplicas, original)));
 };
 
 const buildScaleCanaryPatch = (
@@ -115,7 +115,7 @@ const buildScaleCanaryPatch = (
 const planCanaryReplicas: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard, original) => {
   if (desiredTraffic.cohort !== null || desiredTraffic.mirror !== 0)
     return problem('`route: replicas` does not support header routing, cookie routing or mirroring');
-  const stableReplicas = computeBaselineReplicas(cache, target, original);
+  const stableReplicas = computeBaselineStableReplicas(cache, target, original);
   if (stableReplicas === 0)
     return problem(`${formatObjectRef(buildStableDeploymentRef(target))} has no replicas to share traffic with`);
   const replicas = countCanaryPodsForWeight(desiredTraffic.canary, stableReplicas);
@@ -163,10 +163,10 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
   const canary = getCachedObject(cache, canaryRef);
   const desiredReplicas = countCanaryPodsForWeight(
     desiredTraffic.canary,
-    computeBaselineReplicas(cache, target, original),
+    computeBaselineStableReplicas(cache, target, original),
   );
   const replicas = countDesiredCanaryPods(target, canary);
-  if (desiredReplicas === 0 && canary !== null && isExistingCanaryUnchanged(target, canary))
+  if (desiredReplicas === 0 && canary !== null && isExistingCanaryOnOriginalImages(target, canary))
     return { kind: 'reached', rung: 'V2' };
   if (replicas !== desiredReplicas)
     return createPendingVerification(

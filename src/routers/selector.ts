@@ -30,7 +30,7 @@ import {
 } from '../kube/objects/objects.ts';
 import { getServiceSelector, type Labels } from '../kube/objects/selecting.ts';
 import type { Target } from '../model/plan.ts';
-import { toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
+import { buildTrafficSplitFromWeight, type Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { toCanonicalJson } from '../util/shape.ts';
 import { ALL_TRAFFIC, ok, problem, type Result, type VersionRole } from '../util/units.ts';
@@ -151,7 +151,7 @@ const POD_IP_TARGET_ANNOTATIONS: readonly (readonly [annotation: string, value: 
 ];
 
 /** Warns about Service settings that keep clients from following a selector switch immediately. */
-const checkDelayedSwitchSettings = (ref: ObjectRef, service: KubeObject): readonly Finding[] => {
+const checkServiceDelaysSelectorSwitch = (ref: ObjectRef, service: KubeObject): readonly Finding[] => {
   const spec = asBuiltInKind('Service', service).spec ?? {};
   const findings: Finding[] = [];
   const reportDelayedSwitch = (text: string, advice: string): void => {
@@ -195,7 +195,7 @@ const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
         "Add a label to its selector that only stable's pods have.",
       ),
     );
-  findings.push(...checkDelayedSwitchSettings(ref, object));
+  findings.push(...checkServiceDelaysSelectorSwitch(ref, object));
   return findings;
 };
 
@@ -237,7 +237,7 @@ export const selectorRouter: TrafficRouter = {
   readTraffic: (cache, target) => {
     const selectedVersion = readSelectedVersion(cache, target);
     if (!selectedVersion.ok) return selectedVersion;
-    return ok(toWeightOnlyTraffic(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0));
+    return ok(buildTrafficSplitFromWeight(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0));
   },
   planTraffic: planSelectorSwitch,
   planRollback: (cache, target, guard) =>

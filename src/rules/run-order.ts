@@ -1,5 +1,5 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
-import { classifyRunOrder, describeWorkflowRun, type RunAttempt } from '../model/run-order.ts';
+import { classifyWorkflowRunOrder, describeWorkflowRun, type RunAttempt } from '../model/run-order.ts';
 
 /**
  * Checks that this workflow run is not older than `newerRun`, the run of the active or last promoted rollout. Returns
@@ -7,7 +7,7 @@ import { classifyRunOrder, describeWorkflowRun, type RunAttempt } from '../model
  */
 export const checkWorkflowRunOrder = (run: RunAttempt, newerRun: RunAttempt, where: string): Finding | null => {
   const [thisRunText, newerRunText] = [describeWorkflowRun(run), describeWorkflowRun(newerRun)];
-  switch (classifyRunOrder(run, newerRun)) {
+  switch (classifyWorkflowRunOrder(run, newerRun)) {
     case 'late': {
       const message = `This run (${thisRunText}) was superseded by ${newerRunText} of the same workflow, so its older version was not released`;
       return createFinding('run-order', where, message, 'To release it anyway, re-run this job');

@@ -2,7 +2,7 @@
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { detectTextEncoding } from '../kube/kubeconfig/text.ts';
-import { MAX_MANIFEST_BYTES, MAX_MANIFEST_MIB, measureExpandedSize } from '../kube/manifests/read.ts';
+import { MAX_MANIFEST_BYTES, MAX_MANIFEST_MIB, measureSizeWithAliasesExpanded } from '../kube/manifests/read.ts';
 import type { ManifestFiles } from '../ports/application.ts';
 
 /** The folders from which manifests may be read. */
@@ -60,7 +60,7 @@ const readManifestFiles = (workspace: string, paths: readonly string[]): Manifes
     if (text === null) return rejectManifestPath(`has a file that is not UTF-8: ${path}`);
     // The sizes of all files, with YAML aliases expanded, are added up. The manifest parser limits only each single
     // file, so many small files could otherwise exceed the total limit.
-    remainingBytes -= measureExpandedSize(text, remainingBytes);
+    remainingBytes -= measureSizeWithAliasesExpanded(text, remainingBytes);
     if (remainingBytes < 0)
       return rejectManifestPath(`is larger than ${MAX_MANIFEST_MIB} MiB when the YAML aliases in ${path} are expanded`);
     files.push({ path, text });

@@ -10,7 +10,7 @@ const INTRO_SENTENCE_PATTERN = /^[A-Za-z][^:\s]* [^\n]*:$/;
 /**
  * Splits advice into text and snippet. Multi-line advice is a snippet to paste, except for an introductory first line.
  */
-export const splitAdvice = (advice: string): AdviceParts => {
+export const splitAdviceIntoTextAndSnippet = (advice: string): AdviceParts => {
   const trimmed = advice.trim();
   const firstLineEnd = trimmed.indexOf('\n');
   if (firstLineEnd === -1) return { text: trimmed, toPaste: '' };

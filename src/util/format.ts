@@ -41,19 +41,19 @@ export const formatTime = (at: Ms): string => `${new Date(at).toISOString().slic
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const;
 
-const formatThreeDigits = (value: number): string => String(Number(value.toPrecision(3)));
+const formatThreeSignificantDigits = (value: number): string => String(Number(value.toPrecision(3)));
 
 const formatBytes = (bytes: number): string => {
   const power = Math.min(BYTE_UNITS.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, Math.abs(bytes))) / 10)));
-  return `${formatThreeDigits(bytes / 2 ** (10 * power))} ${BYTE_UNITS[power] ?? 'B'}`;
+  return `${formatThreeSignificantDigits(bytes / 2 ** (10 * power))} ${BYTE_UNITS[power] ?? 'B'}`;
 };
 
 /** Formats an amount of a Kubernetes resource, such as `1.5 CPU`, `512 MiB`, `4 pods` or `2 nvidia.com/gpu`. */
 export const formatResourceAmount = (resource: string, amount: number): string => {
-  if (resource === 'cpu') return `${formatThreeDigits(amount)} CPU`;
+  if (resource === 'cpu') return `${formatThreeSignificantDigits(amount)} CPU`;
   if (/^(memory|ephemeral-storage|hugepages-.*)$/.test(resource)) return formatBytes(amount);
   if (resource === 'pods') return `${amount} ${amount === 1 ? 'pod' : 'pods'}`;
-  return `${formatThreeDigits(amount)} ${resource}`;
+  return `${formatThreeSignificantDigits(amount)} ${resource}`;
 };
 
 /** Returns the message of a thrown value, whether or not it is an `Error`. */

@@ -49,7 +49,7 @@ export const parseJsonPath = (input: string): Result<JsonPath, string> => {
 const scalarToString = (value: unknown): string | null =>
   ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : null;
 
-const applyPathStep = (value: unknown, step: PathStep): readonly unknown[] => {
+const applyJsonPathStep = (value: unknown, step: PathStep): readonly unknown[] => {
   if (step.kind === 'key') return Object.hasOwn(asRecord(value), step.key) ? [asRecord(value)[step.key]] : [];
   if (step.kind === 'index') return [asArray(value).at(step.index)].filter((element) => element !== undefined);
   return asArray(value).filter((item) => scalarToString(asRecord(item)[step.field]) === step.value);
@@ -66,9 +66,9 @@ const toMetricValue = (value: unknown, equals: string | null): number => {
 };
 
 /** Returns one number for each value that the JSONPath selects. */
-export const readNumbersAtPath = (content: unknown, { steps, equals }: JsonPath): readonly number[] => {
+export const readNumbersAtJsonPath = (content: unknown, { steps, equals }: JsonPath): readonly number[] => {
   let values: readonly unknown[] = [content];
-  for (const step of steps) values = values.flatMap((value) => applyPathStep(value, step));
+  for (const step of steps) values = values.flatMap((value) => applyJsonPathStep(value, step));
   return values.map((value) => toMetricValue(value, equals));
 };
 
@@ -77,7 +77,7 @@ const MAX_KEYS_TO_COMPARE = 1_000;
 /** Suggests the key that was probably meant when a JSONPath selects nothing. Returns null if no key is similar. */
 export const suggestJsonKey = (content: unknown, [step, ...rest]: JsonPath['steps']): string | null => {
   if (step === undefined) return null;
-  const [next] = applyPathStep(content, step);
+  const [next] = applyJsonPathStep(content, step);
   if (next !== undefined) return suggestJsonKey(next, rest);
   const keys = Object.keys(asRecord(content)).filter((key) => /^[\w.-]{1,60}$/.test(key));
   return step.kind === 'key' ? findClosestName(step.key, keys.slice(0, MAX_KEYS_TO_COMPARE)) : null;

@@ -6,7 +6,12 @@ import type { Tools } from '../ports/application.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
-import { loadHelmChart, readRollbackHooks, reloadChartWithGeneratedValues, withGeneratedValues } from './chart.ts';
+import {
+  loadHelmChart,
+  readRollbackHooks,
+  rerenderChartAndDetectGeneratedValues,
+  withSavedGeneratedChartValues,
+} from './chart.ts';
 import { createHelmClient, type HelmClient } from './helm/client.ts';
 import { parseHelmCommand } from './helm/command.ts';
 import type { HelmRelease } from './helm/release.ts';
@@ -14,10 +19,10 @@ import { createSecretMasker, type SecretMasker } from './secrets.ts';
 import {
   computeReleaseDigest,
   loadManifests,
-  parseSourceObjects,
+  parseManifestAndRegisterSecrets,
   type ReleaseSource,
   type ResultOrFindings,
-  separateMigrations,
+  separateMigrationJobsFromObjects,
 } from './source.ts';
 import type { SourceReader } from './source-reader.ts';
 
@@ -136,7 +141,7 @@ export const createApplication = ({
     const client = getHelmClient(namespace);
     if (client !== null) return client.ok ? loadHelmChart(reader, spec, client.value, isInstall) : client;
     if (spec.apply.length > 0) return loadManifests(reader, spec);
-    const splitResult = await separateMigrations(reader, spec, [], { images });
+    const splitResult = await separateMigrationJobsFromObjects(reader, spec, [], { images });
     if (!splitResult.ok) return splitResult;
     return ok({ ...splitResult.value, digest: computeReleaseDigest([images, spec.followers, splitResult.value]) });
   };
@@ -147,12 +152,14 @@ export const createApplication = ({
   const renderForPlan: Application['renderForPlan'] = async (client, namespace, isInstall) => {
     const earlierSource = await getSource(namespace, isInstall);
     if (!earlierSource.ok || spec === undefined) return earlierSource;
-    return cacheSource(await reloadChartWithGeneratedValues(reader, spec, client, isInstall, earlierSource.value));
+    return cacheSource(
+      await rerenderChartAndDetectGeneratedValues(reader, spec, client, isInstall, earlierSource.value),
+    );
   };
 
   const applyGeneratedDocuments: Application['useGenerated'] = async (documents) => {
     if (cachedSource === null || spec === undefined) return problem([NO_INPUTS_FINDING]);
-    return cacheSource(await withGeneratedValues(reader, spec, cachedSource, documents));
+    return cacheSource(await withSavedGeneratedChartValues(reader, spec, cachedSource, documents));
   };
 
   const findDeploymentNamespace: Application['findNamespace'] = async (deployment) => {
@@ -171,9 +178,15 @@ export const createApplication = ({
     if (cachedRevision !== undefined) return ok(cachedRevision);
     const release = await client.readRevision(number);
     if (!release.ok) return problem([release.problem]);
-    const objects = await parseSourceObjects(reader, 'helm', `revision ${number}`, release.value.manifest, {
-      mayRound: true,
-    });
+    const objects = await parseManifestAndRegisterSecrets(
+      reader,
+      'helm',
+      `revision ${number}`,
+      release.value.manifest,
+      {
+        mayRound: true,
+      },
+    );
     if (!objects.ok) return objects;
     const rollbackHooks = await readRollbackHooks(reader, release.value);
     const installedRevision = { release: release.value, objects: objects.value, rollbackHooks };

@@ -4,19 +4,19 @@ import { asArray, asString, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import type { HelmClient } from './helm/client.ts';
 import { buildHelmArgumentsFinding } from './helm/command.ts';
-import { findDocumentsWithGeneratedValues, withGeneratedDocuments } from './helm/generated.ts';
+import { findDocumentsWithGeneratedValues, restoreSavedDocumentsInHelmRelease } from './helm/generated.ts';
 import type { HelmRelease } from './helm/release.ts';
 import { isHookProtectedFromDeletion } from './objects/retention.ts';
 import { listWorkloadImages } from './objects/workloads.ts';
 import {
   computeReleaseDigest,
   concatResultLists,
-  parseSourceObjects,
+  parseManifestAndRegisterSecrets,
   type ReleaseSource,
   type RenderedChart,
   type ResultOrFindings,
   type SourceMigration,
-  separateMigrations,
+  separateMigrationJobsFromObjects,
 } from './source.ts';
 import type { SourceReader } from './source-reader.ts';
 
@@ -34,7 +34,7 @@ const parseHelmHook = async (
   hook: UnknownRecord,
   when: PlannedMigration['when'],
 ): Promise<ResultOrFindings<readonly SourceMigration[]>> => {
-  const parsed = await parseSourceObjects(
+  const parsed = await parseManifestAndRegisterSecrets(
     reader,
     'helm',
     asString(hook['path']) ?? 'hook',
@@ -92,13 +92,15 @@ const parseRenderedChart = async (
 ): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'> & { readonly chart: RenderedChart }>> => {
   const hooks = await parseReleaseHooks(reader, chart);
   if (!hooks.ok) return hooks;
-  const objects = await parseSourceObjects(reader, 'helm', 'the rendered chart', chart.release.manifest, {
+  const objects = await parseManifestAndRegisterSecrets(reader, 'helm', 'the rendered chart', chart.release.manifest, {
     mayRound: true,
   });
   if (!objects.ok) return objects;
   const guardsHooks = hooks.value.some(({ object }) => isHookProtectedFromDeletion(object));
   const runsHooks = guardsHooks || hooks.value.some(({ when }) => when === 'before');
-  const splitResult = await separateMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
+  const splitResult = await separateMigrationJobsFromObjects(reader, spec, objects.value, {
+    hooks: runsHooks ? hooks.value : [],
+  });
   if (!splitResult.ok) return splitResult;
   const images = objects.value.flatMap(listWorkloadImages);
   return ok({ ...splitResult.value, chart: { ...chart, hooks: hooks.value, guardsHooks, images } });
@@ -140,7 +142,7 @@ export const loadHelmChart = async (
 };
 
 /** Renders the chart again, and detects the values that it generates anew on each render, such as random passwords. */
-export const reloadChartWithGeneratedValues = async (
+export const rerenderChartAndDetectGeneratedValues = async (
   reader: SourceReader,
   spec: ApplicationSpec,
   helm: HelmClient,
@@ -167,14 +169,14 @@ export const reloadChartWithGeneratedValues = async (
   return ok({ ...loaded.value, chart: { ...chart, generated } });
 };
 
-export const withGeneratedValues = async (
+export const withSavedGeneratedChartValues = async (
   reader: SourceReader,
   spec: ApplicationSpec,
   source: ReleaseSource,
   generated: readonly GeneratedDocument[],
 ): Promise<ResultOrFindings<ReleaseSource>> => {
   if (source.chart === undefined) return ok(source);
-  const release = await withGeneratedDocuments(reader.tools, source.chart.release, generated);
+  const release = await restoreSavedDocumentsInHelmRelease(reader.tools, source.chart.release, generated);
   if (release === source.chart.release) return ok({ ...source, chart: { ...source.chart, generated } });
   const parsed = await parseRenderedChart(reader, spec, { ...source.chart, release, generated });
   return parsed.ok ? ok({ ...source, ...parsed.value }) : parsed;

@@ -5,9 +5,9 @@ import type { Reason } from '../model/reason.ts';
 import type { LockLossCheck } from '../rollout/reconciler/lease.ts';
 import { sleepIgnoringCancellation } from '../rollout/reconciler/retry.ts';
 import type { Ms } from '../util/units.ts';
-import { appendRemainingTasks } from './driver.ts';
+import { appendUnfinishedTasksToFailureReason } from './driver.ts';
 import { buildWriteReleaseRecordTask } from './tasks/release-record.ts';
-import { listTasksForStep } from './tasks/steps.ts';
+import { listTasksForReleasePhase } from './tasks/steps.ts';
 import { runTasksUntilBlocked, type TaskContext } from './tasks/task.ts';
 
 export interface DirectReleaseOptions {
@@ -24,7 +24,7 @@ const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
  * Runs the tasks of one phase of a release without a canary, such as `prepare` or `promote`. Returns null if the phase
  * completed, and otherwise the reason why it stopped.
  */
-const runApplicationStep = async (
+const runReleaseTasksUntilDone = async (
   context: TaskContext,
   step: ApplicationStep,
   options: DirectReleaseOptions,
@@ -32,7 +32,7 @@ const runApplicationStep = async (
   isRolledBack = false,
 ): Promise<Reason | null> => {
   const { clock } = context.application;
-  const tasks = listTasksForStep(context, step, NO_APPLICATION_PROGRESS, isRolledBack);
+  const tasks = listTasksForReleasePhase(context, step, NO_APPLICATION_PROGRESS, isRolledBack);
   let progress: ApplicationProgress = NO_APPLICATION_PROGRESS;
   let lastResponseAt = clock.now();
   const isCancelled = (): boolean => options.cancelled.aborted && step !== 'clean-up';
@@ -46,9 +46,9 @@ const runApplicationStep = async (
       () => !isCancelled(),
     );
     const buildStopReason = (code: Reason['code'], text: string): Reason =>
-      appendRemainingTasks({ code, text, metric: null }, remainingTasks);
+      appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks);
     progress = taskRun.progress;
-    if (result.kind === 'failed') return appendRemainingTasks(result.reason, remainingTasks);
+    if (result.kind === 'failed') return appendUnfinishedTasksToFailureReason(result.reason, remainingTasks);
     if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
     if (remainingTasks.length === 0) return null;
     if (isCancelled()) return buildStopReason('cancelled', 'The workflow run was cancelled');
@@ -72,12 +72,12 @@ export const applyWithoutCanary = async (
   options: DirectReleaseOptions,
 ): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
   const giveUpAt = context.application.clock.now() + options.timeoutMs;
-  const prepareFailure = await runApplicationStep(context, 'prepare', options, giveUpAt);
+  const prepareFailure = await runReleaseTasksUntilDone(context, 'prepare', options, giveUpAt);
   let reason = prepareFailure;
   if (prepareFailure === null) {
-    reason = await runApplicationStep(context, 'promote', options, giveUpAt);
+    reason = await runReleaseTasksUntilDone(context, 'promote', options, giveUpAt);
     if (reason === null) {
-      reason = await runApplicationStep(context, 'finish', options, giveUpAt);
+      reason = await runReleaseTasksUntilDone(context, 'finish', options, giveUpAt);
     } else if (reason.code !== 'lock-lost') {
       // Records the failure, so that the next release does not use a failed first install as its stable baseline.
       await buildWriteReleaseRecordTask(context, false).run(0);
@@ -86,7 +86,13 @@ export const applyWithoutCanary = async (
 
   // The objects of a failed first release are kept, because they may hold data that its migration wrote.
   const isRolledBack = prepareFailure !== null && context.plan.isFirst !== true;
-  const cleanUpFailure = await runApplicationStep(context, 'clean-up', options, Number.POSITIVE_INFINITY, isRolledBack);
+  const cleanUpFailure = await runReleaseTasksUntilDone(
+    context,
+    'clean-up',
+    options,
+    Number.POSITIVE_INFINITY,
+    isRolledBack,
+  );
   if (cleanUpFailure !== null) options.warn(`Could not clean up. ${cleanUpFailure.text}`);
   return reason === null ? null : { reason, isRolledBack };
 };

@@ -10,20 +10,20 @@ import { asRecord, toCanonicalJson } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
 import type { Application } from './application.ts';
 import { getWorkloadPodTemplate } from './objects/workloads.ts';
-import { buildMigrationStartKey } from './tasks/migrations.ts';
+import { buildStartMigrationTaskKey } from './tasks/migrations.ts';
 import {
-  describeMissingFiles,
-  findMatchingHelmClient,
-  findMatchingReleaseSource,
+  describeMissingChartOrManifests,
+  findHelmClientForPlannedRelease,
+  loadChartOrManifestsMatchingPlan,
   loadReleaseObjects,
 } from './tasks/release-files.ts';
-import { listTasksForStep } from './tasks/steps.ts';
+import { listTasksForReleasePhase } from './tasks/steps.ts';
 import { runTasksUntilBlocked, type Task, type TaskContext, type TaskRunResult } from './tasks/task.ts';
 
 const MAX_LISTED_TASKS = 20;
 
 /** Appends to a failure message the titles of the tasks that have not completed. */
-export const appendRemainingTasks = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
+export const appendUnfinishedTasksToFailureReason = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
   const taskTitles = remainingTasks.flatMap(({ title }) => title ?? []);
   if (taskTitles.length === 0) return reason;
   let text = `${reason.text}. Still due: ${taskTitles.slice(0, MAX_LISTED_TASKS).join(', ')}`;
@@ -31,7 +31,10 @@ export const appendRemainingTasks = (reason: Reason, remainingTasks: readonly Ta
   return { ...reason, text };
 };
 
-const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTasks }: TaskRunResult): WriteOutcome => {
+const convertTaskResultToWriteOutcome = (
+  step: ApplicationStep,
+  { progress, result, remainingTasks }: TaskRunResult,
+): WriteOutcome => {
   const buildDoneOutcome = (progress: ApplicationProgress, extraFields = {}, note?: string): WriteOutcome => ({
     kind: 'done',
     notes: note === undefined ? [] : [note],
@@ -48,7 +51,7 @@ const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTask
     return buildDoneOutcome({
       ...progress,
       done: [...progress.done, 'record'],
-      failure: appendRemainingTasks({ ...reason, code: 'release-incomplete' }, remainingTasks),
+      failure: appendUnfinishedTasksToFailureReason({ ...reason, code: 'release-incomplete' }, remainingTasks),
     });
   if (step === 'clean-up' || step === 'revert')
     return buildDoneOutcome(
@@ -72,12 +75,17 @@ export const createApplicationDriver = (application: Application): ApplicationDr
       const context = buildTaskContext(rollout, log);
       if (context === null) return null;
       const progress = rollout.application ?? NO_APPLICATION_PROGRESS;
-      const tasks = listTasksForStep(context, step, progress, rollout.phase === 'rolling-back' || rollout.undoes);
+      const tasks = listTasksForReleasePhase(
+        context,
+        step,
+        progress,
+        rollout.phase === 'rolling-back' || rollout.undoes,
+      );
       if (tasks.every(({ key }) => progress.done.includes(key))) return null;
       const taskRun = await runTasksUntilBlocked(context, tasks, progress, isWanted);
       const isStuck = taskRun.progress === progress && taskRun.result.kind === 'done';
       if (isStuck) return { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' };
-      return toWriteOutcome(step, taskRun);
+      return convertTaskResultToWriteOutcome(step, taskRun);
     },
     restoreEnv: async (rollout) => {
       const context = buildTaskContext(rollout, () => undefined);
@@ -99,14 +107,16 @@ export const createApplicationDriver = (application: Application): ApplicationDr
       const { via, helm, migrations } = context.plan;
       if (
         via === 'followers' &&
-        migrations.every((migration) => rollout.application?.done.includes(buildMigrationStartKey(migration)))
+        migrations.every((migration) => rollout.application?.done.includes(buildStartMigrationTaskKey(migration)))
       )
         return null;
       const hasFiles =
         helm?.rollbackTo === undefined
-          ? (await findMatchingReleaseSource(context)) !== null
-          : findMatchingHelmClient(context) !== null;
-      return hasFiles ? null : `${describeMissingFiles(context)}. Add the input, and check out the same commit`;
+          ? (await loadChartOrManifestsMatchingPlan(context)) !== null
+          : findHelmClientForPlannedRelease(context) !== null;
+      return hasFiles
+        ? null
+        : `${describeMissingChartOrManifests(context)}. Add the input, and check out the same commit`;
     },
   };
 };

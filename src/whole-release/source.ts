@@ -83,7 +83,7 @@ export const concatResultLists = <Value>(
   return ok(results.flatMap((result) => (result.ok ? result.value : [])));
 };
 
-export const parseSourceObjects = async (
+export const parseManifestAndRegisterSecrets = async (
   { tools, secrets }: SourceReader,
   input: string,
   file: string,
@@ -119,7 +119,8 @@ const buildKustomization = async (
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
     return problem([createFinding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
   }
-  if (buildResult.code === 0) return parseSourceObjects(reader, input, `kustomize build ${path}`, buildResult.stdout);
+  if (buildResult.code === 0)
+    return parseManifestAndRegisterSecrets(reader, input, `kustomize build ${path}`, buildResult.stdout);
   // A Kustomize error may quote a patch between backticks, across several lines. The patch is removed before the error
   // is logged.
   const text = buildResult.stderr.slice(Math.max(0, buildResult.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
@@ -140,7 +141,7 @@ const readManifestPaths = async (
     // Files are parsed in batches to limit the number of concurrent processes. Each file that the built-in parser
     // rejects starts a kubectl process.
     return concatResultLists(
-      await mapInBatches(entry.files, (file) => parseSourceObjects(reader, input, file.path, file.text)),
+      await mapInBatches(entry.files, (file) => parseManifestAndRegisterSecrets(reader, input, file.path, file.text)),
     );
   };
   return concatResultLists(await Promise.all(paths.map(readManifestPath)));
@@ -150,7 +151,7 @@ const NAMED_JOB = /^jobs?(?:\.batch)?\/([a-z0-9][-a-z0-9.]*)$/i;
 const parseJobReference = (entry: string): string | null =>
   /\.(?:ya?ml|json)$/.test(entry) ? null : (NAMED_JOB.exec(entry)?.[1] ?? null);
 
-const createMigrationMapper =
+const createJobToMigrationConverter =
   (origin: SourceMigration['origin']) =>
   (object: KubeObject): SourceMigration => ({ object, origin, when: 'before', replaces: true, deleteOn: [] });
 
@@ -166,7 +167,7 @@ const hasPreUpgradeHookAnnotation = (job: KubeObject): boolean =>
  * Separates a release's migration Jobs from its other objects. If the `migrations` input names a manifest file, the
  * Jobs in that file are added, with their images replaced by those in `images`.
  */
-export const separateMigrations = async (
+export const separateMigrationJobsFromObjects = async (
   reader: SourceReader,
   { migrations: entries, helm }: ApplicationSpec,
   objects: readonly KubeObject[],
@@ -192,12 +193,12 @@ export const separateMigrations = async (
       return ok(
         readResult.value
           .map((job) => withWorkloadImages(job, matchImagesByRepository(job, images)))
-          .map(createMigrationMapper('file')),
+          .map(createJobToMigrationConverter('file')),
       );
     }
     const matchingJobs = jobs.filter(({ metadata }) => metadata.name === name);
     if (matchingJobs.length > 0 || hooks.some(({ object }) => object.metadata.name === name))
-      return ok(matchingJobs.map(createMigrationMapper('release')));
+      return ok(matchingJobs.map(createJobToMigrationConverter('release')));
     return createMissingMigrationError(
       `The release has no Job ${name}. Its Jobs: ${jobs.map(({ metadata }) => metadata.name).join(', ') || 'none'}`,
     );
@@ -211,7 +212,7 @@ export const separateMigrations = async (
     helm === null ? jobs.filter((job) => hasPreUpgradeHookAnnotation(job) && !isNamedMigration(job)) : [];
   return ok({
     objects: objects.filter((candidate) => !isNamedMigration(candidate) && !hookJobs.includes(candidate)),
-    migrations: [...hooks, ...hookJobs.map(createMigrationMapper('release')), ...namedMigrations.value],
+    migrations: [...hooks, ...hookJobs.map(createJobToMigrationConverter('release')), ...namedMigrations.value],
   });
 };
 
@@ -221,7 +222,7 @@ export const loadManifests = async (
 ): Promise<ResultOrFindings<ReleaseSource>> => {
   const readResult = await readManifestPaths(reader, 'apply', spec.apply);
   if (!readResult.ok) return readResult;
-  const splitResult = await separateMigrations(reader, spec, readResult.value, {});
+  const splitResult = await separateMigrationJobsFromObjects(reader, spec, readResult.value, {});
   if (!splitResult.ok) return splitResult;
   return ok({ ...splitResult.value, digest: computeReleaseDigest(splitResult.value) });
 };

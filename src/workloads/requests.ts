@@ -58,7 +58,7 @@ export const combinePlannedRequests = <Item>(
  * Builds a JSON patch that applies only to the object with this UID, and only while its lock label or annotation names
  * this run.
  */
-export const buildFencedPatch = (
+export const buildJsonPatchWithLockTest = (
   object: KubeObject,
   ref: ObjectRef,
   guard: FencingGuard,
@@ -89,4 +89,4 @@ export const buildSetReplicasOperations = ({ replicas }: Deployment, newReplicas
     : [buildTestOperation('/spec/replicas', replicas), buildAddOperation('/spec/replicas', newReplicas)];
 
 export const PROGRESS_DONE: StageProgress = { kind: 'done' };
-export const createPendingProgress = (waitingFor: string): StageProgress => ({ kind: 'pending', waitingFor });
+export const createPendingStageProgress = (waitingFor: string): StageProgress => ({ kind: 'pending', waitingFor });

@@ -1,4 +1,4 @@
-import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { routers } from '../../src/routers/index.ts';
 import type { BasisPoints } from '../../src/util/units.ts';
@@ -35,7 +35,7 @@ export const simulateRouteRelease = (
   const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const target = buildRouterTarget([route], { router: name });
-  const guard = createFencingGuard('shop', 'checkout', 'token', 'r-1');
+  const guard = createRolloutFencingTokens('shop', 'checkout', 'token', 'r-1');
   const driver = createRouterDriver({ router, target, written: [route] }, guard);
   const before = createClusterSnapshot(entries);
   const captureStage = (label: string, weight: BasisPoints, world: ClusterSnapshot): RouteStage => ({

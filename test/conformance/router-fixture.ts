@@ -6,7 +6,7 @@ import { ANNOTATION_PREFIX, type FencingGuard, getFencingTokenField } from '../.
 import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/model/plan.ts';
 import type { ReasonCode } from '../../src/model/reason.ts';
-import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { BasisPoints, Json } from '../../src/util/units.ts';
 import type { SecondBackendEffects } from './router-one-backend.ts';
@@ -113,7 +113,7 @@ export const createRouterDriver = (
       });
     }, world);
   const planWeight = (world: ClusterSnapshot, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
-    const result = router.planTraffic(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
+    const result = router.planTraffic(readCache(world), target, buildTrafficSplitFromWeight(weight), guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };

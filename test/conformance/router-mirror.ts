@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
 import type { ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/model/plan.ts';
 import type { Traffic } from '../../src/model/traffic.ts';
@@ -20,7 +20,7 @@ export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
   const { router, world, weights, written } = fixture;
   const target: Target = { ...fixture.target, mirrors: true };
   const onWrite = createValidatingWriteHook(fixture);
-  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ ...fixture, target }, guard);
   const userRefs: readonly ObjectRef[] = fixture.kept ?? written;
   const [firstWeight = 0] = weights;

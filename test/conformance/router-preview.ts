@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
 import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/model/plan.ts';
 import type { Cohort, Traffic } from '../../src/model/traffic.ts';
@@ -41,7 +41,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
         : { cohort, own: router.preview?.ownPod === true ? PREVIEW_POD : null },
   };
   const onWrite = createValidatingWriteHook(fixture);
-  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ ...fixture, target }, guard);
   const createdRefs: readonly ObjectRef[] = router.listCreatedObjects?.(target) ?? [];
   const userRefs: readonly ObjectRef[] = kept ?? written;
@@ -231,7 +231,7 @@ export const defineRouterPreviewTests = (fixture: RouterFixture): void => {
   const { router, target, world } = fixture;
   if (router.preview === undefined) return;
   const previewPod = router.preview.ownPod ? PREVIEW_POD : null;
-  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
   for (const cohort of COHORTS) {
     const previewTarget = { ...target, preview: { cohort, own: previewPod } };
     const cache = createRouterDriver({ ...fixture, target: previewTarget }, guard).read(world);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { listImportSpecifiers, listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
-import { readRouteChoice } from '../../src/config/release/routes.ts';
+import { readRouteInputEntries } from '../../src/config/release/routes.ts';
 import { createInputTree } from '../../src/config/text/tree.ts';
 import { getApiGroup } from '../../src/kube/objects/objects.ts';
 import { routeKinds, routers } from '../../src/routers/index.ts';
@@ -24,7 +24,9 @@ const catalogue = {
 /** Parses `route: TEXT`. Returns the route choice, or the error messages if it is invalid. */
 const parseRouteInput = (text: string) => {
   const messages: string[] = [];
-  const choice = readRouteChoice(createInputTree('route', text), catalogue, (_, message) => messages.push(message));
+  const choice = readRouteInputEntries(createInputTree('route', text), catalogue, (_, message) =>
+    messages.push(message),
+  );
   return choice ?? messages.join('; ');
 };
 

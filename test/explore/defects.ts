@@ -45,7 +45,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the analysis always passes',
     file: 'src/rollout/machine/metrics.ts',
-    find: 'verdict: applyPresetSignals(rollout, spec, metric, withErrors) }',
+    find: 'verdict: applyPresetChecksToVerdict(rollout, spec, metric, withErrors) }',
     put: "verdict: { kind: 'pass', odds: byName.size, explanation: '' } }",
   },
   {
@@ -64,7 +64,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'weights are never verified',
     file: 'src/rollout/machine/phases/progressing.ts',
     find: 'if (isTrafficSplitByRouter(rollout)) return describeWeightVerificationWait(rollout, now);',
-    put: 'if (isTrafficSplitByRouter(rollout)) return describeWriteWait(rollout);',
+    put: 'if (isTrafficSplitByRouter(rollout)) return describeWaitForApiWrite(rollout);',
   },
   {
     name: 'a weight is not held',

@@ -2,7 +2,7 @@ import { createConfigFinding } from '../../src/findings/position.ts';
 import type { JournalEntry } from '../../src/model/journal.ts';
 import type { RunOutcome } from '../../src/model/outcome.ts';
 import type { Rollout } from '../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../src/model/traffic.ts';
 import type { PodNote } from '../../src/ports/reporter.ts';
 import { FIRST_RELEASE_FIXTURES } from './first-release-fixtures.ts';
 import {
@@ -60,8 +60,8 @@ const failedErrorMetric = buildErrorStepMetric([31, 1204], [4, 4811], {
 });
 
 const rolledBackTraffic = {
-  wanted: toWeightOnlyTraffic(0),
-  verified: toWeightOnlyTraffic(0),
+  wanted: buildTrafficSplitFromWeight(0),
+  verified: buildTrafficSplitFromWeight(0),
   rung: 'V1',
   firstAt: toEpochMs('10:02:10'),
   wayBackSentAt: toEpochMs('10:04:24') + 450,
@@ -243,7 +243,11 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
       text: 'stable could not become ready: `ImagePullBackOff` on 1 of 3 pods',
       metric: null,
     },
-    traffic: { ...promotedRollout.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
+    traffic: {
+      ...promotedRollout.traffic,
+      wanted: buildTrafficSplitFromWeight(10_000),
+      verified: buildTrafficSplitFromWeight(10_000),
+    },
     observation: buildTestObservation({
       stable: {
         ...buildTestObservation().stable,

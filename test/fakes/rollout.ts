@@ -1,6 +1,6 @@
 import type { Plan } from '../../src/model/plan.ts';
 import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../src/model/traffic.ts';
 import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import { formatRate } from '../../src/util/format.ts';
 import type { VersionRole } from '../../src/util/units.ts';
@@ -194,8 +194,8 @@ export const buildStepRecord = (weight: number, start: string, changes: Partial<
 
 export const buildTestObservation = (changes: Partial<Observation> = {}): Observation => ({
   at: toEpochMs('10:08:00'),
-  asked: toWeightOnlyTraffic(0),
-  traffic: toWeightOnlyTraffic(0),
+  asked: buildTrafficSplitFromWeight(0),
+  traffic: buildTrafficSplitFromWeight(0),
   trafficProblem: null,
   changedBy: null,
   asWanted: true,
@@ -235,7 +235,7 @@ export const buildTestRollout = (changes: Partial<Rollout> = {}): Rollout => {
     buildStepRecord(1000, '10:03:12'),
     buildStepRecord(2000, '10:04:14', { endedAt: null, heldMs: 24_300, verdict: 'running' }),
   ];
-  const desiredTraffic = toWeightOnlyTraffic(steps.at(-1)?.weight ?? 0);
+  const desiredTraffic = buildTrafficSplitFromWeight(steps.at(-1)?.weight ?? 0);
   const initialRollout = createInitialRollout(plan, toEpochMs('10:02:00'));
   return {
     ...initialRollout,

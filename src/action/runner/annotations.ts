@@ -6,7 +6,7 @@ import {
 } from '../../findings/advice-by-reason.ts';
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, formatFindingLine, withRuleId } from '../../findings/finding.ts';
-import { hasPosition } from '../../findings/position.ts';
+import { hasConfigPosition } from '../../findings/position.ts';
 import type { RunOutcome } from '../../model/outcome.ts';
 import type { ReasonCode } from '../../model/reason.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
@@ -65,13 +65,13 @@ const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Findin
   );
 };
 
-const withNextStep = (message: string, nextStepText: string): string =>
+const appendAdviceToMessage = (message: string, nextStepText: string): string =>
   toSafeSingleLine(
     nextStepText === '' ? message : `${message.replace(/\.$/, '')}. ${nextStepText}`,
     MAX_ANNOTATION_LENGTH,
   );
 
-const getNextStepText = (code: ReasonCode): string => getNextStepForReason(code) ?? '';
+const getAdviceForReasonCode = (code: ReasonCode): string => getNextStepForReason(code) ?? '';
 
 /**
  * Prints a GitHub annotation for each error and warning of a rejected run. An error in the config file is placed at its
@@ -79,7 +79,7 @@ const getNextStepText = (code: ReasonCode): string => getNextStepForReason(code)
  * the job log shows only an annotation's message.
  */
 const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejected' }, print: LinePrinter): void => {
-  const configFindings = outcome.findings.filter(hasPosition);
+  const configFindings = outcome.findings.filter(hasConfigPosition);
   const configFile = configFindings.find(({ at }) => at.line !== null)?.at.file;
   const configAnnotations = configFindings.map(({ at, where, message, rule }) => {
     const position = at.file === configFile ? { file: at.file, line: at.line, col: at.column } : {};
@@ -88,7 +88,7 @@ const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejec
   });
   const formatFindings = (severity: 'error' | 'warning'): readonly string[] =>
     outcome.findings
-      .filter((finding) => finding.severity === severity && !hasPosition(finding))
+      .filter((finding) => finding.severity === severity && !hasConfigPosition(finding))
       .map((finding) => {
         const line = formatFindingLine(finding, formatAdviceLine(getFindingAdvice(finding)));
         const text = toSafeSingleLine(line, MAX_ANNOTATION_LENGTH);
@@ -98,7 +98,12 @@ const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejec
   for (const line of truncateAnnotations(errors, 'error')) print(line);
   for (const line of truncateAnnotations(formatFindings('warning'), 'warning')) print(line);
   if (errors.length === 0)
-    print(formatWorkflowCommand('error', withNextStep(outcome.reason.text, getNextStepText(outcome.reason.code))));
+    print(
+      formatWorkflowCommand(
+        'error',
+        appendAdviceToMessage(outcome.reason.text, getAdviceForReasonCode(outcome.reason.code)),
+      ),
+    );
 };
 
 const printFailureAnnotation = (
@@ -111,7 +116,7 @@ const printFailureAnnotation = (
       ? 'See the job summary for recovery steps'
       : (getNextStepAfterRollback(getOutcomeReason(outcome)) ?? '');
   const line = inlineTextToPlain(buildReportHeadline(outcome, now, cluster ?? null));
-  print(formatWorkflowCommand(fails ? 'error' : 'warning', withNextStep(line, nextStepText)));
+  print(formatWorkflowCommand(fails ? 'error' : 'warning', appendAdviceToMessage(line, nextStepText)));
 };
 
 const truncateAnnotations = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] => {

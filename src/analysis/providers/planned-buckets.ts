@@ -1,5 +1,5 @@
 import type { PlannedProvider } from '../../model/buckets.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Ms } from '../../util/units.ts';
 
@@ -7,7 +7,7 @@ import type { Ms } from '../../util/units.ts';
  * Returns the metrics provider that reports late and in time buckets, and that each step must therefore wait for.
  * Returns null if no metric of such a provider can fail the rollout.
  */
-export const findAwaitedMetricsProvider = ({ metrics, judgement }: Plan): PlannedProvider | null =>
+export const findDelayedMetricsProviderToAwait = ({ metrics, judgement }: Plan): PlannedProvider | null =>
   judgement.mode === 'dry-run'
     ? null
     : (metrics.find(({ store, dryRun }) => store !== undefined && !dryRun)?.store ?? null);
@@ -17,18 +17,19 @@ export const findAwaitedMetricsProvider = ({ metrics, judgement }: Plan): Planne
  * index, or the return of traffic to stable.
  */
 export const computeMinHoldForProviderDelay = (plan: Plan, hold: number | 'return'): Ms => {
-  const provider = findAwaitedMetricsProvider(plan);
+  const provider = findDelayedMetricsProviderToAwait(plan);
   const step = hold === 'return' ? undefined : plan.steps[hold];
-  const hasNoTraffic = step?.weight === 0 && step.mirror === undefined && !hasMatchCohort(plan.target);
+  const hasNoTraffic = step?.weight === 0 && step.mirror === undefined && !routesUsersByHeaderOrCookie(plan.target);
   return provider === null || hasNoTraffic ? 0 : Math.max(step?.intervalMs ?? 0, provider.bucketMs) + provider.delayMs;
 };
 
 /** A weight can start anywhere within a provider's time bucket, so a step may last up to one bucket longer. */
-export const getMaxBucketWaitPerStep = (plan: Plan): Ms => findAwaitedMetricsProvider(plan)?.bucketMs ?? 0;
+export const getMaxMetricsBucketWaitPerStep = (plan: Plan): Ms =>
+  findDelayedMetricsProviderToAwait(plan)?.bucketMs ?? 0;
 
 /** Returns the extra time that waiting for bucket boundaries can add to the whole rollout. */
-export const getMaxBucketWaitPerRollout = (plan: Plan): Ms =>
-  getMaxBucketWaitPerStep(plan) * (plan.steps.length + (plan.abilities.allTraffic ? 2 : 0));
+export const getMaxMetricsBucketWaitPerRollout = (plan: Plan): Ms =>
+  getMaxMetricsBucketWaitPerStep(plan) * (plan.steps.length + (plan.abilities.allTraffic ? 2 : 0));
 
 type ProviderSettings = Omit<PlannedProvider, 'requests'>;
 

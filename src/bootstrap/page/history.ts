@@ -5,7 +5,7 @@ import { describeGitHubProblem, type GitHubClient, type GitHubProblem } from '..
 import { ALL_CLUSTERS } from '../../github/clusters/groups.ts';
 import { getJsonString } from '../../github/json.ts';
 import { type CommitStatus, fetchCommitStatuses, parseCommitStatusName } from '../../github/status.ts';
-import { isInterimStatusText } from '../../github/status-text.ts';
+import { isRollingBackOrNoOpDescription } from '../../github/status-text.ts';
 import { RELEASE_STATUS_DISPLAY } from '../../report/clusters.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import type { PastRolloutSummary, StatusPageHistory } from '../../report/page/snapshot.ts';
@@ -26,13 +26,13 @@ const MAX_HISTORY_PULL_REQUESTS = 10;
 const selectFinalCommitStatuses = (newestFirst: readonly CommitStatus[]): readonly CommitStatus[] =>
   [...Map.groupBy(newestFirst, ({ context }) => context).values()].flatMap((contextStatuses) =>
     contextStatuses.filter(({ standing, text, runUrl }, index) => {
-      if (RELEASE_STATUS_DISPLAY[standing].state === 'pending' || isInterimStatusText(text)) return false;
+      if (RELEASE_STATUS_DISPLAY[standing].state === 'pending' || isRollingBackOrNoOpDescription(text)) return false;
       const newerStatus = contextStatuses[index - 1];
       return newerStatus?.standing !== standing || newerStatus.runUrl !== runUrl;
     }),
   );
 
-const toPastRollouts = (
+const commitStatusesToPastRollouts = (
   statuses: readonly CommitStatus[],
   commit: string,
   title: string,
@@ -92,7 +92,7 @@ const fetchRepositoryHistory = async (
   );
   const rollouts: PastRolloutSummary[] = [];
   for (const { sha, read } of responses) {
-    if (read.ok) rollouts.push(...toPastRollouts(read.value, sha, titles.get(sha) ?? ''));
+    if (read.ok) rollouts.push(...commitStatusesToPastRollouts(read.value, sha, titles.get(sha) ?? ''));
     else recordProblem(read.problem, 'statuses');
   }
   return { rollouts, problems: [...problems] };

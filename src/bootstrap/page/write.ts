@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, w
 import { dirname, isAbsolute, join, relative, sep } from 'node:path';
 import type { PageSettings } from '../../config/fleet/settings.ts';
 import { quoteUserValue } from '../../config/text/words.ts';
-import { createConfigFinding, getInputPosition } from '../../findings/position.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../../findings/position.ts';
 import type { GitHubClient } from '../../github/client.ts';
 import type { RunContext } from '../../github/context.ts';
 import { computeShortHash } from '../../kube/objects/fencing-tokens.ts';
@@ -84,7 +84,7 @@ interface StatusPageOptions extends SnapshotSource, PageSettings {
  */
 const HISTORY_CACHE_TTL_MS = 60_000;
 
-const getCachedOrFreshHistory = async (
+const getCachedOrFreshRolloutHistory = async (
   { client, context, history, now }: StatusPageOptions,
   existingSnapshots: readonly StatusPageSnapshot[],
 ): Promise<StatusPageHistory> => {
@@ -106,7 +106,7 @@ const catchPageWriteErrors = <Value>(folder: string, operation: () => Value): Re
     const reason = getErrorMessage(error);
     const message = `Cannot write the status page to ${quoteUserValue(folder)}: ${reason}. Choose another folder`;
     return problem(
-      buildInvalidConfigRejection([createConfigFinding('invalid-input', getInputPosition('page'), message)]),
+      buildInvalidConfigRejection([createConfigFinding('invalid-input', buildWholeInputPosition('page'), message)]),
     );
   }
 };
@@ -122,7 +122,7 @@ export const writeStatusPage = async (options: StatusPageOptions, outcome: RunOu
   });
   if (!folderResult.ok) return folderResult.problem;
   const { path, snapshots, problems } = folderResult.value;
-  const history = await getCachedOrFreshHistory(options, snapshots);
+  const history = await getCachedOrFreshRolloutHistory(options, snapshots);
   const snapshot = await collectClusterSnapshot(options, outcome, {
     history,
     openElsewhere: snapshots.flatMap(({ open }) => open ?? []),

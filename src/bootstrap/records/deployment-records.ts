@@ -54,7 +54,10 @@ const getReleaseFromRollout = (
  * Returns the release to record in GitHub for a first release, or for a run that finds nothing to change. Because of
  * the latter, re-running a job writes a deployment record that failed earlier.
  */
-const getReleaseWithoutRollout = (outcome: RunOutcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
+const getFirstOrUnchangedReleaseToRecord = (
+  outcome: RunOutcome,
+  { place, isKnative }: RecordOptions,
+): FinishedRelease | null => {
   if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;
   const { namespace, deployment, images } = outcome.subject;
   if (namespace === null) return null;
@@ -154,7 +157,7 @@ export const createDeploymentRecordReporter = (options: RecordOptions): Reporter
       if (outcome.kind === 'finished') startRecording(outcome.rollout);
       await Promise.all([
         ...records.values(),
-        sendDeploymentRecords(getReleaseWithoutRollout(outcome, options), options),
+        sendDeploymentRecords(getFirstOrUnchangedReleaseToRecord(outcome, options), options),
       ]);
     },
   };

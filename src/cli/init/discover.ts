@@ -8,7 +8,7 @@ import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { stripImageTagAndDigest } from '../../kube/objects/image-name.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { computePodShare, findCoarseFirstWeightProblem } from '../../model/pod-share.ts';
+import { computeCanaryShareOfPods, explainTooFewPodsForFirstWeight } from '../../model/pod-share.ts';
 import { buildInvalidConfigRejection } from '../../model/rejection.ts';
 import type { PreflightContext } from '../../preflight/context.ts';
 import { buildPreflightContext } from '../../preflight/preflight.ts';
@@ -48,7 +48,7 @@ export const parseConfigFromFlags = (
     ADAPTER_CATALOG,
   );
 
-export const buildDiscoveryInput = async (
+export const buildPreflightInputForInit = async (
   cli: CliContext,
   values: InitInputValues,
   cluster: ConnectedCluster,
@@ -76,10 +76,10 @@ const suggestReplicaWeights = (values: InitInputValues, pods: number): InitInput
     values['route'] !== 'replicas' ||
     hasExplicitSteps ||
     pods === 0 ||
-    findCoarseFirstWeightProblem(ALL_TRAFFIC / 20, pods) === null
+    explainTooFewPodsForFirstWeight(ALL_TRAFFIC / 20, pods) === null
   )
     return {};
-  const minPercent = Math.floor(computePodShare(1, pods) / 100);
+  const minPercent = Math.floor(computeCanaryShareOfPods(1, pods) / 100);
   return { weights: minPercent < 50 ? `${minPercent}, 50` : '50' };
 };
 
@@ -111,7 +111,7 @@ const withDiscoveredMetrics = async (
   deployment: KubeObject,
 ): Promise<Result<InitInputValues, StopReason>> => {
   const probeProvider = async (extraValues: InitInputValues) => {
-    const input = await buildDiscoveryInput(cli, { ...values, ...extraValues }, cluster);
+    const input = await buildPreflightInputForInit(cli, { ...values, ...extraValues }, cluster);
     return input.ok ? probeStableMetrics(input.value) : ({ hasData: false, why: 'The metrics are invalid.' } as const);
   };
   const metrics = 'metrics' in values ? {} : toPresetInput('auto');
@@ -185,7 +185,7 @@ export const discoverReleaseInputs = async (
   const targetValues: InitInputValues = { ...cli.run.inputs.values, deployment: name, namespace, ...image.value };
   // `metrics` is left out of route discovery, because it fails validation until a metrics provider is found.
   const { metrics: _metrics, ...withoutMetrics } = targetValues;
-  const input = await buildDiscoveryInput(cli, withoutMetrics, cluster);
+  const input = await buildPreflightInputForInit(cli, withoutMetrics, cluster);
   if (!input.ok) return input;
   const route = await discoverServiceAndRoute(cli, input.value);
   if (!route.ok) return route;

@@ -79,7 +79,7 @@ export interface InitWorkflowOptions {
   readonly references: readonly SecretReference[];
 }
 
-const indentStepMapping = (text: string): string => text.replace(/^(?=.)/gm, ' '.repeat(10));
+const indentWorkflowStepYaml = (text: string): string => text.replace(/^(?=.)/gm, ' '.repeat(10));
 
 /**
  * Secrets in the `helm` input are passed as environment variables, so that their characters cannot change how the
@@ -91,10 +91,10 @@ const renderHelmSecretsEnv = (references: readonly SecretReference[]): string =>
     .map(({ name }) => [name, toActionsExpression(`secrets.${name}`)]);
   return variables.length === 0
     ? ''
-    : `        env:\n${indentStepMapping(formatConfigAsYaml(Object.fromEntries(variables)))}`;
+    : `        env:\n${indentWorkflowStepYaml(formatConfigAsYaml(Object.fromEntries(variables)))}`;
 };
 
-const listExtraPermissions = (values: InitInputValues): readonly string[] => {
+const listExtraWorkflowPermissions = (values: InitInputValues): readonly string[] => {
   const lines: string[] = [];
   if (Object.keys(values).some((name) => name.endsWith('-login')))
     lines.push('  id-token: write # cloud authentication\n');
@@ -129,7 +129,7 @@ permissions:
   contents: read
   pull-requests: write # the report, as a comment
   statuses: write # the commit status
-${listExtraPermissions(values).join('')}
+${listExtraWorkflowPermissions(values).join('')}
 # One release at a time. A new push waits instead of cancelling the running one.
 concurrency:
   group: release-${deployment}
@@ -145,7 +145,7 @@ jobs:
           persist-credentials: false
       - uses: ${action}
 ${renderHelmSecretsEnv(references)}        with:
-${indentStepMapping(formatConfigAsYaml(stepInputs))}`;
+${indentWorkflowStepYaml(formatConfigAsYaml(stepInputs))}`;
   return { path: `.github/workflows/release-${deployment}.yml`, text };
 };
 

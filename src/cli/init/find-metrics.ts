@@ -4,7 +4,7 @@ import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { createListRef, type KubeObject, SERVICE } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { PreflightContext } from '../../preflight/context.ts';
-import { discoverTarget } from '../../preflight/needed-permissions.ts';
+import { discoverWorkloadAndRoute } from '../../preflight/needed-permissions.ts';
 import { validateMetrics } from '../../preflight/validate-metrics.ts';
 import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
 import { PRESET_NAMES } from '../../providers/presets/index.ts';
@@ -72,7 +72,7 @@ export type MetricsProbeResult =
 /** Runs the pre-flight metrics check once, without waiting for new scrapes. */
 export const probeStableMetrics = async (input: PreflightContext): Promise<MetricsProbeResult> => {
   const { cluster, workload, spec, source, presets, now, signal } = input;
-  const { target, chosen, seen } = await discoverTarget(input, buildWorkloadRequest(input));
+  const { target, chosen, seen } = await discoverWorkloadAndRoute(input, buildWorkloadRequest(input));
   if (target === null || chosen === null) return { hasData: false, why: 'The Deployment cannot be released as it is.' };
   const readResult = await readObjectsIntoCache(
     cluster,

@@ -1,5 +1,9 @@
 // Finds the parts of a flag's value that are, or look like, credentials.
-import { findAssignedCredentials, findCredentialsInText, isCredentialName } from '../../config/text/credentials.ts';
+import {
+  findCredentialsAfterEqualsSign,
+  findCredentialsInText,
+  isCredentialName,
+} from '../../config/text/credentials.ts';
 
 /** The position of a secret in a text, from `start` up to but not including `end`. */
 export interface SecretSpan {
@@ -110,7 +114,7 @@ const findSubstringSpans = (text: string, value: string): readonly SecretSpan[] 
 };
 
 /** Adds spans for the values that the action masks in its log, unless an existing span already overlaps them. */
-const withMaskedValues = (
+const addSpansForMaskedSecrets = (
   text: string,
   spans: readonly SecretSpan[],
   maskedValues: readonly string[],
@@ -138,7 +142,7 @@ export const findSecretSpans = (text: string, syntax: SecretSyntax): readonly Se
       ...matchSecretSpans(URL_INPUT_USER_INFO, text, () => true),
       ...matchSecretSpans(URL_INPUT_PARAMETER, text, isCredentialName),
     ];
-    return withMaskedValues(text, urlSpans, findCredentialsInText(text));
+    return addSpansForMaskedSecrets(text, urlSpans, findCredentialsInText(text));
   }
   const spans = [
     ...matchSecretSpans(EMBEDDED_URL_USER_INFO, text, () => true),
@@ -146,7 +150,10 @@ export const findSecretSpans = (text: string, syntax: SecretSyntax): readonly Se
     ...matchSecretSpans(QUOTED_FIELD, text, isSecretName),
     ...matchSecretSpans(BARE_FIELD, text, isSecretName),
   ];
-  if (syntax === 'labels') return withMaskedValues(text, spans, findCredentialsInText(text));
+  if (syntax === 'labels') return addSpansForMaskedSecrets(text, spans, findCredentialsInText(text));
   spans.push(...matchSecretSpans(ASSIGNMENT, text, isSecretName));
-  return withMaskedValues(text, spans, [...findCredentialsInText(text), ...findAssignedCredentials(text)]);
+  return addSpansForMaskedSecrets(text, spans, [
+    ...findCredentialsInText(text),
+    ...findCredentialsAfterEqualsSign(text),
+  ]);
 };

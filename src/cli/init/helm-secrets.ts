@@ -81,7 +81,7 @@ const isRandomLookingValue = (value: string): boolean => findRandomLookingString
 const SET_PAIR_PATTERN = /(?<path>[^=,]+)=(?<value>\{[^}]*\}(?=,|$)|(?:\\.|[^,\\])*)/dgs;
 const SINGLE_PAIR_PATTERN = /^(?<path>[^=]+)=(?<value>.*)$/dgs;
 
-const findSecretsInSetPairs = (flag: string, text: string): readonly SecretSpan[] => {
+const findSecretsInHelmSetValues = (flag: string, text: string): readonly SecretSpan[] => {
   const pairPattern = /json|literal/.test(flag) ? SINGLE_PAIR_PATTERN : SET_PAIR_PATTERN;
   const spans: SecretSpan[] = [];
   for (const { groups = {}, indices } of text.matchAll(pairPattern)) {
@@ -93,19 +93,19 @@ const findSecretsInSetPairs = (flag: string, text: string): readonly SecretSpan[
       continue;
     }
     for (const span of findSecretSpans(value, 'text'))
-      spans.push(offsetSpan({ ...span, label: `${path} ${span.label}` }, start));
+      spans.push(shiftSecretSpan({ ...span, label: `${path} ${span.label}` }, start));
   }
   return spans;
 };
 
-const offsetSpan = (span: SecretSpan, offset: number): SecretSpan => ({
+const shiftSecretSpan = (span: SecretSpan, offset: number): SecretSpan => ({
   ...span,
   start: span.start + offset,
   end: span.end + offset,
 });
 
 const findSecretsInFlagValue = (flag: string, value: string): readonly SecretSpan[] => {
-  if (/^--set(?:-string|-json|-literal)?$/.test(flag)) return findSecretsInSetPairs(flag, value);
+  if (/^--set(?:-string|-json|-literal)?$/.test(flag)) return findSecretsInHelmSetValues(flag, value);
   if (flag === '--set-file' || isNonSecretValue(value)) return [];
   if (flag === '--password' || flag === '--kube-token') return [{ start: 0, end: value.length, label: flag.slice(2) }];
   return findSecretSpans(value, 'text');
@@ -120,11 +120,11 @@ const findSecretsInShellWord = (word: string, previousWord: string): readonly Se
   if (flag === undefined || previousWord === '--password')
     return mergeOverlappingSpans(findSecretsInFlagValue(previousWord, word));
   return mergeOverlappingSpans(
-    findSecretsInFlagValue(flag, word.slice(prefix.length)).map((span) => offsetSpan(span, prefix.length)),
+    findSecretsInFlagValue(flag, word.slice(prefix.length)).map((span) => shiftSecretSpan(span, prefix.length)),
   );
 };
 
-const replaceSpansWithVariables = (
+const replaceSecretSpansWithVariables = (
   tokens: readonly ShellToken[],
   spans: readonly SecretSpan[],
   getVariableName: (label: string) => string,
@@ -152,6 +152,6 @@ export const replaceHelmSecrets = (line: string, getVariableName: (label: string
     const text = tokens.map(maskVariableToken).join('');
     const spans = findSecretsInShellWord(text, previousWord);
     previousWord = text;
-    return spans.length === 0 ? word : replaceSpansWithVariables(tokens, spans, getVariableName);
+    return spans.length === 0 ? word : replaceSecretSpansWithVariables(tokens, spans, getVariableName);
   });
 };

@@ -12,7 +12,12 @@ import { getErrorMessage } from '../../util/format.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { CliContext, Subcommand } from '../subcommand.ts';
-import { buildDiscoveryInput, discoverReleaseInputs, PLACEHOLDER_IMAGE_TAG, parseConfigFromFlags } from './discover.ts';
+import {
+  buildPreflightInputForInit,
+  discoverReleaseInputs,
+  PLACEHOLDER_IMAGE_TAG,
+  parseConfigFromFlags,
+} from './discover.ts';
 import {
   buildInitConfigFile,
   buildInitWorkflowFile,
@@ -25,7 +30,7 @@ import {
 import { formatGetTokenCommand } from './kubeconfig.ts';
 import { type InputsWithSecretReferences, replaceSecretsWithReferences } from './secret-references.ts';
 import { buildRbacFileYaml, formatServiceAccountUser } from './service-account.ts';
-import { connectAndProbeCluster, INTERRUPTED, reportStopReason, type StopReason } from './shared.ts';
+import { connectAndProbeCluster, INTERRUPTED, printWhySubcommandStopped, type StopReason } from './shared.ts';
 
 const ACTION_REF_PATTERN = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
 
@@ -76,7 +81,7 @@ const generateInitFiles = async (
   if (!cluster.ok) return cluster;
   const discoveredValues = await discoverReleaseInputs(cli, cluster.value);
   if (!discoveredValues.ok) return discoveredValues;
-  const input = await buildDiscoveryInput(cli, discoveredValues.value, cluster.value);
+  const input = await buildPreflightInputForInit(cli, discoveredValues.value, cluster.value);
   if (!input.ok) return input;
   const safeInputs = replaceSecretsWithReferences(discoveredValues.value);
   if (!safeInputs.ok) return safeInputs;
@@ -167,7 +172,7 @@ Next:
 
 const runInitCommand = async (cli: CliContext): Promise<number> => {
   const generation = await generateInitFiles(cli);
-  if (!generation.ok) return reportStopReason(cli, generation.problem);
+  if (!generation.ok) return printWhySubcommandStopped(cli, generation.problem);
   const { values, files } = generation.value;
   cli.terminal.err('');
   for (const { path, text } of files) {
@@ -176,7 +181,7 @@ const runInitCommand = async (cli: CliContext): Promise<number> => {
       mkdirSync(dirname(fullPath), { recursive: true });
       writeFileSync(fullPath, text, { flag: cli.options['force'] === true ? 'w' : 'wx' });
     } catch (error) {
-      return reportStopReason(cli, `Cannot write ${path}: ${getErrorMessage(error)}`);
+      return printWhySubcommandStopped(cli, `Cannot write ${path}: ${getErrorMessage(error)}`);
     }
     cli.terminal.out(`Wrote ${toPathFromCurrentDirectory(cli, path)}`, 'green');
   }

@@ -9,7 +9,7 @@ import { getErrorMessage } from '../../util/format.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { CliContext, Subcommand } from '../subcommand.ts';
 import { CI_SERVICE_ACCOUNT } from './service-account.ts';
-import { reportStopReason } from './shared.ts';
+import { printWhySubcommandStopped } from './shared.ts';
 
 export const formatGetTokenCommand = (kubectl: string): string =>
   `${kubectl} get secret ${CI_SERVICE_ACCOUNT} -o go-template='{{.data.token | base64decode}}'`;
@@ -22,19 +22,22 @@ const printKubeconfig = async (cli: CliContext): Promise<number> => {
   const { kubeconfig = null, context = null, namespace } = inputs.values;
   const token = process.stdin.isTTY ? '' : (await text(process.stdin)).trim();
   if (!/^[\w.~+/=-]+$/.test(token))
-    return reportStopReason(
+    return printWhySubcommandStopped(
       cli,
       `Expected a token on standard input. Pipe it from: ${formatGetTokenCommand('kubectl -n NAMESPACE')}`,
     );
   const loadResult = loadKubeconfig({ kubeconfig, context, environment, findProxy: () => null });
-  if (!loadResult.ok) return reportStopReason(cli, buildKubeconfigRejection(loadResult.problem));
+  if (!loadResult.ok) return printWhySubcommandStopped(cli, buildKubeconfigRejection(loadResult.problem));
   const { server, config } = loadResult.value;
   const { caData, caFile, skipTLSVerify, tlsServerName } = config.getCurrentCluster() ?? {};
   let certificateAuthority = caData;
   try {
     certificateAuthority ||= caFile ? readFileSync(caFile, 'base64') : undefined;
   } catch (error) {
-    return reportStopReason(cli, `Cannot read the kubeconfig's certificate-authority file: ${getErrorMessage(error)}`);
+    return printWhySubcommandStopped(
+      cli,
+      `Cannot read the kubeconfig's certificate-authority file: ${getErrorMessage(error)}`,
+    );
   }
   if (PRIVATE_HOST_PATTERN.test(new URL(server).hostname))
     log.warning(`GitHub-hosted runners cannot reach ${server}. Use a self-hosted runner or a tunnel`);

@@ -6,7 +6,7 @@ import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import { buildInvalidConfigRejection } from '../../model/rejection.ts';
 import type { Spec } from '../../model/spec.ts';
-import { findRouterForChoice } from '../../preflight/choose-route.ts';
+import { findRouterNamedByRouteInput } from '../../preflight/choose-route.ts';
 import { routers } from '../../routers/index.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -16,7 +16,7 @@ import { buildRbacFileYaml } from './service-account.ts';
 import {
   buildCliPreflightInput,
   connectAndProbeCluster,
-  reportStopReason,
+  printWhySubcommandStopped,
   type SpecWithSettings,
   type StopReason,
 } from './shared.ts';
@@ -40,7 +40,7 @@ const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io
  * Maps an API group to its project's domain, because groups such as `networking.istio.io` and `security.istio.io` are
  * installed together.
  */
-const getApiGroupProject = (group: string): string =>
+const getApiGroupBaseDomain = (group: string): string =>
   group.endsWith('.k8s.io') ? group : group.split('.').slice(-2).join('.');
 
 /**
@@ -55,11 +55,11 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
     (application.helm !== null || application.apply.length + application.migrations.length > 0)
   )
     return problem('`helm`, `apply` and `migrations` need the cluster to look up their kinds. Remove --offline');
-  const projects = (findRouterForChoice(routers, route)?.kinds ?? []).map((kind) =>
-    getApiGroupProject(getApiGroup(kind)),
+  const projects = (findRouterNamedByRouteInput(routers, route)?.kinds ?? []).map((kind) =>
+    getApiGroupBaseDomain(getApiGroup(kind)),
   );
   const isGroupServed = (group: string): boolean =>
-    BUILT_IN_GROUPS.includes(group) || projects.includes(getApiGroupProject(group));
+    BUILT_IN_GROUPS.includes(group) || projects.includes(getApiGroupBaseDomain(group));
   const denyRequest = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
   return ok({
     ...{
@@ -88,11 +88,11 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
 
 const printRbac = async (cli: CliContext): Promise<number> => {
   const config = readConfigForRbac(cli);
-  if (!config.ok) return reportStopReason(cli, config.problem);
+  if (!config.ok) return printWhySubcommandStopped(cli, config.problem);
   const { spec, settings } = config.value;
   const cluster =
     cli.options['offline'] === true ? createOfflineCluster(spec) : await connectAndProbeCluster(cli, settings);
-  if (!cluster.ok) return reportStopReason(cli, cluster.problem);
+  if (!cluster.ok) return printWhySubcommandStopped(cli, cluster.problem);
   const yaml = await buildRbacFileYaml(await buildCliPreflightInput(cli, config.value, cluster.value));
   if (cli.run.cancelled.aborted) return EXIT_CODES.interrupted;
   cli.terminal.out(yaml.trimEnd());

@@ -13,7 +13,7 @@ export interface InputsWithSecretReferences {
   readonly references: readonly SecretReference[];
 }
 
-const getSecretSyntax = ({ name, type }: InputDefinition): SecretSyntax => {
+const getSecretSearchModeForInput = ({ name, type }: InputDefinition): SecretSyntax => {
   if (type === 'url') return 'url';
   return name === 'metrics' || name === 'image' || name === 'followers' || name === 'prune' ? 'labels' : 'text';
 };
@@ -70,7 +70,7 @@ export const replaceSecretsWithReferences = (
       return problem(`--${input.name} has more than certificates, and would be committed. Remove any private key`);
     if (input.name === 'helm') values['helm'] = replaceHelmSecrets(text, registerSecret);
     else if (input.type !== 'pem')
-      values[input.name] = replaceSecretsInText(text, getSecretSyntax(input), (label) =>
+      values[input.name] = replaceSecretsInText(text, getSecretSearchModeForInput(input), (label) =>
         formatWorkflowExpression(`secrets.${registerSecret(label)}`),
       );
   }

@@ -6,7 +6,7 @@ import { createEarlyWarningLog } from '../../bootstrap/early-warnings.ts';
 import { createReportingContext } from '../../bootstrap/reporting.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
 import type { Settings } from '../../config/settings.ts';
-import { toPlanRun } from '../../github/context.ts';
+import { toSavedWorkflowRunInfo } from '../../github/context.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
 import type { RunOutcome } from '../../model/outcome.ts';
@@ -27,7 +27,7 @@ export const INTERRUPTED = Symbol('interrupted');
 export type StopReason = RunOutcome | string | typeof INTERRUPTED;
 
 /** Prints the reason why the subcommand stopped, and returns the exit code. */
-export const reportStopReason = (cli: CliContext, reason: StopReason): number => {
+export const printWhySubcommandStopped = (cli: CliContext, reason: StopReason): number => {
   if (reason === INTERRUPTED || cli.run.cancelled.aborted) {
     cli.terminal.err('Interrupted. Nothing was written');
     return EXIT_CODES.interrupted;
@@ -67,7 +67,7 @@ export const buildCliPreflightInput = async (
     spec,
     namespace,
     rolloutId: generateRandomToken(),
-    run: toPlanRun(run.context),
+    run: toSavedWorkflowRunInfo(run.context),
     sourcePermissions: [
       ...listMetricsProviderPermissions(spec.sources),
       ...listEndpointMetricPermissions(spec, namespace),

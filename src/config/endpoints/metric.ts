@@ -1,5 +1,5 @@
 import type { MetricEndpoint } from '../../model/endpoint.ts';
-import { bindEndpointQuery, bindUrlPlaceholders } from '../../model/endpoint-placeholders.ts';
+import { bindEndpointQueryPlaceholders, bindUrlPlaceholders } from '../../model/endpoint-placeholders.ts';
 import { findPlaceholders, findUnclosedPlaceholders } from '../../model/placeholders.ts';
 import { type ConfiguredMetric, hasRelativeThreshold, PLACEHOLDERS } from '../../model/spec.ts';
 import { parseJsonPath } from '../../util/json-path.ts';
@@ -51,7 +51,7 @@ const readTemplatedField = (
 };
 
 const fillSamplePlaceholders = (text: string): string =>
-  bindEndpointQuery({ kind: 'web' }, text, SAMPLE_PLACEHOLDER_VALUES);
+  bindEndpointQueryPlaceholders({ kind: 'web' }, text, SAMPLE_PLACEHOLDER_VALUES);
 
 const findJsonPathProblem = (text: string): string | null => {
   const path = parseJsonPath(fillSamplePlaceholders(text));

@@ -1,4 +1,4 @@
-import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, type WebSpec } from '../../model/endpoint.ts';
+import { hasPathTraversal, isUnderWebBaseUrl, parseServiceAddress, type WebSpec } from '../../model/endpoint.ts';
 import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
@@ -27,7 +27,7 @@ export const findMetricUrlProblem = (url: string): string | null => {
  * Reads the `web`, `web-headers` and `web-ca` inputs. Returns an empty object if `web` is unset or any of them is
  * invalid.
  */
-export const readWebSource = (reader: ConfigReader): Pick<SourcesSpec, 'web'> => {
+export const readWebMetricsInputs = (reader: ConfigReader): Pick<SourcesSpec, 'web'> => {
   const { report } = reader;
   const [address, headersTree, caTree] = [
     getScalarInput(reader, 'web'),
@@ -78,7 +78,7 @@ export const relativiseMetricUrls = (
   });
   const metricNeedingWeb = relativeMetrics.find(
     ({ endpoint }) =>
-      endpoint?.kind === 'web' && (endpoint.url.startsWith('/') || (web && isUnderWebUrl(endpoint.url, web))),
+      endpoint?.kind === 'web' && (endpoint.url.startsWith('/') || (web && isUnderWebBaseUrl(endpoint.url, web))),
   );
   if (metricNeedingWeb !== undefined && reader.getInput('web') === null)
     reader.report(

@@ -1,4 +1,4 @@
-import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
+import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
 import {
   findMapEntry,
   type MapTree,
@@ -38,7 +38,7 @@ export const isSameEnvironmentName = (a: string, b: string): boolean => a.toLowe
 
 export const isNullNode = (tree: Tree): boolean => tree.kind === 'scalar' && tree.value === null;
 
-export const toNamedOverrides = ({ key, value }: YamlMapEntry): EnvironmentOverrides => {
+export const toOverridesFromYamlEntry = ({ key, value }: YamlMapEntry): EnvironmentOverrides => {
   const relocatedTree = mapTreePositions(value, (place) => ({
     ...place,
     path: place.path.slice(value.place.path.length + 1),
@@ -79,7 +79,7 @@ export const readEnvironmentOverrides = (file: MapTree, name: string): Environme
   const tree = findMapEntry(file, ENVIRONMENTS_KEY)?.value;
   if (tree === undefined) return { all: [], selectedEntries: [], issues: [] };
   const issues = checkEnvironmentsShape(tree);
-  const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(toNamedOverrides) : [];
+  const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(toOverridesFromYamlEntry) : [];
   if (name === '') return { all: environments, selectedEntries: [], issues };
   const selected = environments.find((environment) => isSameEnvironmentName(environment.name, name));
   if (selected !== undefined) return { all: environments, selectedEntries: selected.entries, issues };
@@ -90,7 +90,7 @@ export const readEnvironmentOverrides = (file: MapTree, name: string): Environme
   return {
     all: environments,
     selectedEntries: null,
-    issues: [...issues, buildInvalidEnvironmentFinding(getInputPosition('environment'), message)],
+    issues: [...issues, buildInvalidEnvironmentFinding(buildWholeInputPosition('environment'), message)],
   };
 };
 

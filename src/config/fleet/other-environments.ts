@@ -37,7 +37,7 @@ interface ConfigVariant {
  * Lists every combination of service and environment in the config file. This job's environment comes first, so that an
  * error that occurs in every environment is reported without an environment name.
  */
-const listConfigVariants = (
+const listServiceEnvironmentCombinations = (
   { environments = [], services = [], service: currentService }: ConfigFileResult,
   inputs: InputTexts,
 ): readonly ConfigVariant[] => {
@@ -75,7 +75,7 @@ const listConfigVariants = (
  * this job's inputs, because the other job may set different inputs. Errors in `manifest` are ignored, because that job
  * may generate the file.
  */
-const checkConfigVariant = (
+const checkConfigForServiceEnvironment = (
   { selectedBy, overrides }: ConfigVariant,
   inputs: InputTexts,
   file: ConfigFile,
@@ -107,8 +107,8 @@ export const checkOtherEnvironments = (
   const fileResult = parseConfigFile(file, inputs);
   const [environments, currentEnvironment] = [fileResult.environments ?? [], getRequestedEnvironment(inputs)];
   const issues: ConfigFinding[] = [];
-  for (const variant of listConfigVariants(fileResult, inputs).filter(({ label }) => label !== '')) {
-    const newIssues = checkConfigVariant(variant, inputs, file, validate).filter(
+  for (const variant of listServiceEnvironmentCombinations(fileResult, inputs).filter(({ label }) => label !== '')) {
+    const newIssues = checkConfigForServiceEnvironment(variant, inputs, file, validate).filter(
       (issue) => !hasIssueAtSamePosition(issue, [...knownIssues, ...issues]),
     );
     issues.push(...newIssues.map((issue) => ({ ...issue, message: `In ${variant.label}: ${issue.message}` })));

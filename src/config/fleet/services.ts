@@ -1,5 +1,5 @@
 // Parses the config file's `services` key, which holds overrides for each Deployment of a monorepo.
-import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
+import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
 import { findObjectNameProblem } from '../text/names.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { findMapEntry, type MapTree, type SourcePosition, type Tree, type YamlMapEntry } from '../text/tree.ts';
@@ -10,7 +10,7 @@ import {
   isNullNode,
   isSameEnvironmentName,
   readEnvironmentOverrides,
-  toNamedOverrides,
+  toOverridesFromYamlEntry,
 } from './environments.ts';
 
 export const SERVICES_KEY = 'services';
@@ -88,7 +88,7 @@ const readServiceOverrides = (
   earlierEntries: readonly YamlMapEntry[],
   declaredEnvironments: readonly string[],
 ): { readonly service: ServiceOverrides; readonly issues: readonly ConfigFinding[] } => {
-  const { name, entries } = toNamedOverrides(entry);
+  const { name, entries } = toOverridesFromYamlEntry(entry);
   const serviceTree: MapTree = { kind: 'map', entries, place: entry.place };
   const environments = readEnvironmentOverrides(serviceTree, '');
   const error = findServiceEntryProblem(entry, earlierEntries);
@@ -152,5 +152,5 @@ export const checkServiceSelection = (
   }
   const namesPreview = `${formatBacktickList(names.slice(0, 5))}${names.length > 5 ? ` and ${names.length - 5} more` : ''}`;
   const message = `\`deployment\` is missing. Set it to one of the \`${SERVICES_KEY}\` in \`${place.file}\`: ${namesPreview}`;
-  return isRelease ? [createConfigFinding('missing-input', getInputPosition('deployment'), message)] : [];
+  return isRelease ? [createConfigFinding('missing-input', buildWholeInputPosition('deployment'), message)] : [];
 };

@@ -33,7 +33,7 @@ export interface FleetSettings extends Pick<RunInfo, 'environment' | 'clusters' 
  * Reads the inputs for environments, multiple clusters, monorepos and the status page. Invalid values are reported and
  * omitted.
  */
-export const readFleetSettings = (reader: ConfigReader, cluster: string | null): FleetSettings => {
+export const readEnvironmentAndMultiClusterInputs = (reader: ConfigReader, cluster: string | null): FleetSettings => {
   const environment = readEnvironmentName(reader);
   const clusters = readClustersInput(reader, cluster);
   const services = readServicesInput(reader, cluster);

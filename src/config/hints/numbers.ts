@@ -1,7 +1,7 @@
 import { roundOffFloatError } from '../../promql/arithmetic.ts';
 import { parsePromql } from '../../promql/expression.ts';
 import { getOwnValue } from '../../util/shape.ts';
-import { getRatioFullScale, parseCounterRatio } from '../metrics/counter-ratios.ts';
+import { getRatioOrPercentScale, parseCounterRatio } from '../metrics/counter-ratios.ts';
 import { normalisePromql } from '../metrics/normalise-query.ts';
 import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
@@ -58,7 +58,7 @@ export const parseThresholdQuantity = (text: string): ThresholdQuantity | null =
  * Returns `{ boundUnit: 's' }` if a metric's latency `bound` is written with a time unit, such as `500ms`. The bound
  * stays in seconds for now, because the unit of a preset's histogram is not known yet.
  */
-export const readBoundUnit = (metric: MapTree): { readonly boundUnit?: 's' } =>
+export const readLatencyBoundUnit = (metric: MapTree): { readonly boundUnit?: 's' } =>
   parseThresholdQuantity(getScalarText(metric, 'bound').trim())?.dimension === 'time' ? { boundUnit: 's' } : {};
 
 export const getScalarText = (metric: MapTree, key: string): string => {
@@ -130,7 +130,7 @@ export const inferQueryUnit = (metric: MapTree, dimension: UnitDimension): Query
       ? { inferred: inferredUnit, declared: declaredUnit }
       : null;
   const share = dimension === 'ratio' ? parseCounterRatio(parsePromql(query)) : null;
-  if (share !== null && getRatioFullScale(share) === inferredUnit.factor)
+  if (share !== null && getRatioOrPercentScale(share) === inferredUnit.factor)
     return { unit: inferredUnit, source: 'proved', conflict };
   if (declaredUnit === inferredUnit || declaredUnit?.name === unitText.trim().toLowerCase())
     return { unit: declaredUnit, source: 'declared', conflict };

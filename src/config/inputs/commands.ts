@@ -35,4 +35,4 @@ const URGENT_COMMANDS: readonly CommandChoice[] = ['status', 'pause', 'abort', '
  * Returns true for `status`, `pause`, `abort` and `sweep`, which must not be blocked by an error in an input that they
  * do not use. Commands that send more traffic to the canary fail on any input error.
  */
-export const isUrgentCommand = (command: CommandChoice): boolean => URGENT_COMMANDS.includes(command);
+export const isEmergencyCommand = (command: CommandChoice): boolean => URGENT_COMMANDS.includes(command);

@@ -3,8 +3,8 @@ import { type ConfigFinding, createConfigFinding } from '../../findings/position
 import { buildOverridesSchemas } from '../fleet/schema.ts';
 import { describeMissingDurationUnit } from '../text/durations.ts';
 import {
-  describeInvalidDecrease,
-  describeInvalidIncrease,
+  describeInvalidMaxDecrease,
+  describeInvalidMaxIncrease,
   describeInvalidRatio,
   describeInvalidSlo,
 } from '../text/ratios.ts';
@@ -194,10 +194,10 @@ const METRIC_SCHEMA = z
         .optional(),
       min: buildNumberSchema().describe('The lowest healthy value of the query.').optional(),
       max: buildNumberSchema().describe('The highest healthy value of the query.').optional(),
-      'max-increase': buildPercentageSchema('an increase such as `20%`', describeInvalidIncrease)
+      'max-increase': buildPercentageSchema('an increase such as `20%`', describeInvalidMaxIncrease)
         .describe("How far the canary's value may exceed stable's, such as `20%`.")
         .optional(),
-      'max-decrease': buildPercentageSchema('a decrease such as `10%`', describeInvalidDecrease)
+      'max-decrease': buildPercentageSchema('a decrease such as `10%`', describeInvalidMaxDecrease)
         .describe("How far the canary's value may fall below stable's, such as `10%`.")
         .optional(),
       unit: buildStringSchema().describe('The unit of the query or histogram.').optional(),

@@ -42,7 +42,7 @@ export const listStepInputKeys = ({ workflow, job, action }: ActionStepContext):
  * of the job. Its name must contain a hyphen, which shell variables cannot, and `findInputAliasAdvice` must recognise
  * it.
  */
-export const isCertainlyStepInput = (name: string): boolean =>
+export const isUnknownInputSetInWithBlock = (name: string): boolean =>
   name.includes('-') && findInputAliasAdvice(name) !== null;
 
 const suggestFixForUnknownInput = (name: string): string => {

@@ -31,7 +31,7 @@ export interface CounterRatio {
 export const parseCounterRatio = (expression: Expression | null): CounterRatio | null => {
   if (expression === null) return null;
   const { offset, factor, operand } = toLinearForm(expression);
-  const ratio = isBinaryOperation(operand, '/') ? parseCounterDivision(operand) : parseGuardedRatio(operand);
+  const ratio = isBinaryOperation(operand, '/') ? parseCounterDivision(operand) : parseRatioWithNoDataGuard(operand);
   if (ratio === null) return null;
   const [valueForNone, valueForAll] = ratio.valueRange;
   return {
@@ -41,7 +41,7 @@ export const parseCounterRatio = (expression: Expression | null): CounterRatio |
 };
 
 /** Returns 1 if the query is a ratio from 0 to 1, or 100 if it is a percentage. Returns null for any other range. */
-export const getRatioFullScale = ({ valueRange }: CounterRatio): 1 | 100 | null => {
+export const getRatioOrPercentScale = ({ valueRange }: CounterRatio): 1 | 100 | null => {
   const maxValue = Math.max(...valueRange);
   return Math.min(...valueRange) === 0 && (maxValue === 1 || maxValue === 100) ? maxValue : null;
 };
@@ -69,7 +69,7 @@ const parseNoDataGuard = (
   return expression.operator === '>' && number === 0 ? { operand, value: null } : null;
 };
 
-const parseGuardedRatio = (expression: Expression): CounterRatio | null => {
+const parseRatioWithNoDataGuard = (expression: Expression): CounterRatio | null => {
   const guard = parseNoDataGuard(expression);
   const ratio = parseCounterRatio(guard?.operand ?? null);
   if (ratio === null || guard?.value == null) return ratio;
@@ -120,7 +120,7 @@ const buildCounterSignature = ({ wrappers, selector }: CounterTerm): string =>
     ),
   ]);
 
-const listMatchersMissingFrom = (
+const listMatchersMissingFromSelector = (
   matchers: readonly LabelMatcher[],
   selector: SelectorExpression,
 ): readonly LabelMatcher[] =>
@@ -140,8 +140,8 @@ const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
     buildCounterSignature(numerator) !== buildCounterSignature(denominator)
   )
     return null;
-  if (listMatchersMissingFrom(denominator.selector.matchers, numerator.selector).length > 0) return null;
-  const numeratorMatchers = listMatchersMissingFrom(numerator.selector.matchers, denominator.selector);
+  if (listMatchersMissingFromSelector(denominator.selector.matchers, numerator.selector).length > 0) return null;
+  const numeratorMatchers = listMatchersMissingFromSelector(numerator.selector.matchers, denominator.selector);
   const [outcome = null, ...otherOutcomes] = new Set(
     numeratorMatchers.flatMap((matcher) => classifyStatusMatcher(matcher) ?? []),
   );

@@ -66,10 +66,11 @@ const OPTION_KEYS_BY_KIND: Readonly<Record<MetricKind, readonly string[]>> = {
 };
 const ALL_DEFINING_KEYS = METRIC_KINDS.flatMap((kind) => DEFINING_KEYS[kind]);
 
-const formatDefiningKeys = (kind: MetricKind): string => DEFINING_KEYS[kind].map((key) => `\`${key}\``).join('/');
+const formatKeysThatDefineMetricKind = (kind: MetricKind): string =>
+  DEFINING_KEYS[kind].map((key) => `\`${key}\``).join('/');
 /** Formats the defining keys of several metric kinds as a list, such as "`histogram`, `query` or `preset`". */
 const formatMetricKindList = (kinds: readonly MetricKind[], conjunction: 'and' | 'or'): string => {
-  const names = kinds.map(formatDefiningKeys);
+  const names = kinds.map(formatKeysThatDefineMetricKind);
   const last = names.at(-1) ?? '';
   return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} ${conjunction} ${last}`;
 };
@@ -103,7 +104,7 @@ export const readMetricKind = (tree: MapTree, report: ReportError): MetricKind |
     if (findMapEntry(tree, key) === null && !hasMisspeltKey(tree, [key], METRIC_KEYS))
       report(tree.place, `\`${key}\` is missing. An error rate metric needs both \`requests\` and \`failures\``);
   }
-  reportKeysOfOtherKinds(tree, kind, report);
+  reportKeysInvalidForMetricKind(tree, kind, report);
   return kind;
 };
 
@@ -115,13 +116,13 @@ const suggestThresholdKey = (key: string, kind: MetricKind): string => {
   return `, so it is compared with stable and needs no threshold. Use \`ceiling: 1%\` for a maximum error rate${latencyHint}`;
 };
 
-const reportKeysOfOtherKinds = (tree: MapTree, kind: MetricKind, report: ReportError): void => {
+const reportKeysInvalidForMetricKind = (tree: MapTree, kind: MetricKind, report: ReportError): void => {
   for (const { key, place } of tree.entries) {
     const acceptingKinds = METRIC_KINDS.filter((candidate) => OPTION_KEYS_BY_KIND[candidate].includes(key));
     if (acceptingKinds.length === 0 || acceptingKinds.includes(kind)) continue;
     report(
       place,
-      `\`${key}\` is only valid with ${formatMetricKindList(acceptingKinds, 'or')}. This metric has ${formatDefiningKeys(kind)}${suggestThresholdKey(key, kind)}`,
+      `\`${key}\` is only valid with ${formatMetricKindList(acceptingKinds, 'or')}. This metric has ${formatKeysThatDefineMetricKind(kind)}${suggestThresholdKey(key, kind)}`,
     );
   }
 };

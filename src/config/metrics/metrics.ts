@@ -10,7 +10,7 @@ import {
   readEndpointQuery,
   readMetricEndpoint,
 } from '../endpoints/metric.ts';
-import { readBoundUnit } from '../hints/numbers.ts';
+import { readLatencyBoundUnit } from '../hints/numbers.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { reportUnknownKeys } from '../reader/entry-keys.ts';
 import type { ConfigReporter, ReportError, ReportWarning } from '../text/reporter.ts';
@@ -194,7 +194,7 @@ const buildMetricSpec = (
         ...common,
         preset,
         bound: fields.readNumber('bound'),
-        ...readBoundUnit(fields.tree),
+        ...readLatencyBoundUnit(fields.tree),
         ...(disabledSignals.length > 0 && { off: disabledSignals }),
         ...readErrorRateLimits(fields),
       };

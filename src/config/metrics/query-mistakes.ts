@@ -44,7 +44,7 @@ export const findQuerySemanticProblems = (query: string): readonly QuerySemantic
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 };
 
-const buildMatcherProbeQuery = (
+const buildQueryToTestLabelMatcher = (
   { text, matches }: LabelMatcher,
   { metric }: SelectorExpression,
 ): Pick<QuerySemanticProblem, 'probeQuery'> =>
@@ -74,7 +74,7 @@ const checkUnexpandedVariable = (matcher: LabelMatcher, selector: SelectorExpres
     rule: 'query-unexpanded-variable',
     message,
     isCertain: variableInRegex !== undefined,
-    ...buildMatcherProbeQuery(matcher, selector),
+    ...buildQueryToTestLabelMatcher(matcher, selector),
   };
 };
 
@@ -88,7 +88,12 @@ const checkFlaggerNameSuffix = (matcher: LabelMatcher, selector: SelectorExpress
   const name = findPlaceholderWithVersionSuffix(value);
   if (name === null || operator.startsWith('!') || value.includes('|')) return null;
   const message = `${quoteUserValue(name)} matches neither version. The query runs once per version, and the placeholder expands to the full name. Remove the suffix, and compare with stable using \`max-increase\`, or \`requests\` and \`failures\``;
-  return { rule: 'query-version-suffix', message, isCertain: false, ...buildMatcherProbeQuery(matcher, selector) };
+  return {
+    rule: 'query-version-suffix',
+    message,
+    isCertain: false,
+    ...buildQueryToTestLabelMatcher(matcher, selector),
+  };
 };
 
 /** Returns the first text such as `{{deployment}}-canary` in a label value, or null if there is none. */

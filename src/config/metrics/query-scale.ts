@@ -51,7 +51,7 @@ const SUPPORTED_FACTORS: Readonly<Record<UnitDimension, readonly number[]>> = {
  */
 export const inferQueryScale = (query: string, dimension: UnitDimension): QueryScale | null => {
   const expression = parsePromql(query);
-  if (expression === null) return toGuessedScale(guessFactorForNonPromql(query, dimension));
+  if (expression === null) return toGuessedQueryScale(guessUnitFactorOfNonPromqlQuery(query, dimension));
   const computedFactor = computeUnitFactor(expression, dimension);
   const exactFactor = SUPPORTED_FACTORS[dimension].find(
     (factor) => computedFactor !== null && roundOffFloatError(computedFactor) === factor,
@@ -62,13 +62,13 @@ export const inferQueryScale = (query: string, dimension: UnitDimension): QueryS
   const nearbyFactor = SUPPORTED_FACTORS[dimension].find(
     (factor) => computedFactor !== null && isSmallIntegerMultiple(computedFactor / factor),
   );
-  if (nearbyFactor !== undefined || dimension !== 'ratio') return toGuessedScale(nearbyFactor ?? null);
+  if (nearbyFactor !== undefined || dimension !== 'ratio') return toGuessedQueryScale(nearbyFactor ?? null);
   const isPowerOfTen = computedFactor !== null && Number.isInteger(roundOffFloatError(Math.log10(computedFactor)));
   if (isPowerOfTen) return null;
-  return toGuessedScale(guessRatioFactorFromDivision(expression));
+  return toGuessedQueryScale(guessRatioOrPercentFromDivision(expression));
 };
 
-const toGuessedScale = (factor: number | null): QueryScale | null =>
+const toGuessedQueryScale = (factor: number | null): QueryScale | null =>
   factor === null ? null : { factor, isGuess: true };
 
 const isSmallIntegerMultiple = (ratio: number): boolean =>
@@ -80,7 +80,7 @@ const isSmallIntegerMultiple = (ratio: number): boolean =>
  * Guesses that a query with a division, such as `memory_bytes / 536870912`, returns a ratio, or a percentage if it also
  * multiplies by 100.
  */
-const guessRatioFactorFromDivision = (expression: Expression): number | null => {
+const guessRatioOrPercentFromDivision = (expression: Expression): number | null => {
   const parts = listSubexpressions(expression);
   if (!parts.some((part) => isBinaryOperation(part, '/'))) return null;
   const multipliesBy100 = parts.some(
@@ -109,7 +109,7 @@ const UNITLESS_FUNCTIONS = new Set([
 ]);
 
 /** Returns the operand whose unit is preserved by a function, range, offset or filtering comparison. */
-const findPassThroughOperand = (expression: Expression): Expression | undefined => {
+const findUnitPreservingOperand = (expression: Expression): Expression | undefined => {
   if (expression.kind === 'binary') return findFilteredOperand(expression) ?? undefined;
   if (expression.kind === 'call' && UNITLESS_FUNCTIONS.has(expression.name)) return undefined;
   return expression.args.find(
@@ -117,26 +117,26 @@ const findPassThroughOperand = (expression: Expression): Expression | undefined 
   );
 };
 
-const inferFactorFromMetricName = (metric: string | null | undefined, dimension: UnitDimension): number | null =>
+const inferUnitFactorFromMetricName = (metric: string | null | undefined, dimension: UnitDimension): number | null =>
   FACTOR_BY_METRIC_SUFFIX[dimension].find(([ending]) => ending.test(metric ?? ''))?.[1] ?? null;
 
 const computeUnitFactor = (expression: Expression | undefined, dimension: UnitDimension): number | null => {
   if (expression === undefined) return null;
   const { factor, operand } = toLinearForm(expression);
-  const innerFactor = computeUnscaledUnitFactor(operand, dimension);
+  const innerFactor = computeUnitFactorWithoutOuterConstants(operand, dimension);
   return innerFactor === null ? null : innerFactor * Math.abs(factor);
 };
 
-const computeUnscaledUnitFactor = (expression: Expression, dimension: UnitDimension): number | null => {
-  if (expression.kind === 'selector') return inferFactorFromMetricName(expression.metric, dimension);
+const computeUnitFactorWithoutOuterConstants = (expression: Expression, dimension: UnitDimension): number | null => {
+  if (expression.kind === 'selector') return inferUnitFactorFromMetricName(expression.metric, dimension);
   if (isFunctionCall(expression, 'histogram_quantile'))
-    return inferFactorFromMetricName(
+    return inferUnitFactorFromMetricName(
       listExpressionSelectors(expression)[0]?.metric?.replace(/_bucket(?=:|$)/, ''),
       dimension,
     );
   if (isFunctionCall(expression, 'histogram_fraction')) return dimension === 'ratio' ? 1 : null;
   if (!isBinaryOperation(expression, '+', '-', '*', '/', 'or'))
-    return computeUnitFactor(findPassThroughOperand(expression), dimension);
+    return computeUnitFactor(findUnitPreservingOperand(expression), dimension);
   const [left = null, right = null] = expression.args.map((argument) => computeUnitFactor(argument, dimension));
   const [leftMultiplier = 1, rightMultiplier = 1] = expression.args.map(computeConstantMultiplier);
   if (isBinaryOperation(expression, '/')) {
@@ -158,7 +158,7 @@ const computeConstantMultiplier = (expression: Expression | undefined): number =
   if (expression === undefined) return 1;
   const { factor, operand } = toLinearForm(expression);
   if (!isBinaryOperation(operand, '+', '-', '*', '/', 'or'))
-    return Math.abs(factor) * computeConstantMultiplier(findPassThroughOperand(operand));
+    return Math.abs(factor) * computeConstantMultiplier(findUnitPreservingOperand(operand));
   const [left = 1, right = 1] = operand.args.map(computeConstantMultiplier);
   if (isBinaryOperation(operand, '*', '/'))
     return Math.abs(factor) * (isBinaryOperation(operand, '*') ? left * right : left / right);
@@ -172,7 +172,7 @@ const QUERY_TOKENS = /[A-Za-z_]\w*|\d+(?:\.\d*)?(?:e[+-]?\d+)?|[*/]/gi;
  * Guesses the unit factor from a query's metric names and numbers alone, because there is no parser for MetricsQL or
  * other providers' languages.
  */
-const guessFactorForNonPromql = (query: string, dimension: UnitDimension): number | null => {
+const guessUnitFactorOfNonPromqlQuery = (query: string, dimension: UnitDimension): number | null => {
   const tokens: readonly string[] = query.replace(STRING_LITERALS, ' ').match(QUERY_TOKENS) ?? [];
   const multipliesBy = (number: number): boolean =>
     tokens.some((token, index) => Number(token) === number && [tokens[index - 1], tokens[index + 1]].includes('*'));
@@ -184,7 +184,7 @@ const guessFactorForNonPromql = (query: string, dimension: UnitDimension): numbe
   }
   const names = (query.match(QUERY_TOKENS) ?? []).map((token) => token.replace(/_bucket$/, ''));
   const [factorFromName, ...otherFactors] = new Set(
-    names.flatMap((name) => inferFactorFromMetricName(name, dimension) ?? []),
+    names.flatMap((name) => inferUnitFactorFromMetricName(name, dimension) ?? []),
   );
   if (factorFromName === undefined || otherFactors.length > 0) return null;
   if (dimension !== 'time') return tokens.includes('*') || tokens.includes('/') ? null : factorFromName;

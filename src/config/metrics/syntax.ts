@@ -4,7 +4,12 @@ import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder } from '../..
 import { PLACEHOLDERS } from '../../model/spec.ts';
 import { parsePromql, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
 import { unquotePromqlString } from '../../promql/matcher.ts';
-import { listChildNodes, listSyntaxNodes, parseTreeWithPlaceholders, type SyntaxNode } from '../../promql/tree.ts';
+import {
+  listChildSyntaxNodes,
+  listSyntaxNodes,
+  parseTreeWithPlaceholders,
+  type SyntaxNode,
+} from '../../promql/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 
 const STRING_OR_COMMENT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/gs;
@@ -259,7 +264,7 @@ const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly Pro
 };
 
 /** Returns the query's top-level expression node, skipping any leading comment. */
-export const getRootExpressionNode = (top: SyntaxNode): SyntaxNode | null => listChildNodes(top)[0] ?? null;
+export const getRootExpressionNode = (top: SyntaxNode): SyntaxNode | null => listChildSyntaxNodes(top)[0] ?? null;
 
 const WRAPPER_NODES = ['ParenExpr', 'OffsetExpr', 'StepInvariantExpr', 'UnaryExpr'];
 

@@ -7,8 +7,8 @@ import { parseDuration } from '../text/durations.ts';
 import {
   computeMaxBurnRate,
   computeSloErrorRateCeiling,
-  describeInvalidDecrease,
-  describeInvalidIncrease,
+  describeInvalidMaxDecrease,
+  describeInvalidMaxIncrease,
   describeInvalidRatio,
   describeInvalidSlo,
   formatPercentage,
@@ -85,7 +85,7 @@ const readMaxIncrease = ({ readScalar, report }: MetricFields): number | null =>
   const tree = readScalar('max-increase');
   if (tree === null) return null;
   const increase = parsePercentage(tree.text.trim());
-  if (increase === null) report(tree.place, describeInvalidIncrease(tree.text.trim()));
+  if (increase === null) report(tree.place, describeInvalidMaxIncrease(tree.text.trim()));
   return increase;
 };
 
@@ -95,7 +95,7 @@ const readMaxDecrease = ({ readScalar, report }: MetricFields): Pick<MeasuredSpe
   if (tree === null) return {};
   const maxDecrease = parsePercentage(tree.text.trim());
   if (maxDecrease !== null && maxDecrease < 1) return { maxDecrease };
-  report(tree.place, describeInvalidDecrease(tree.text.trim()));
+  report(tree.place, describeInvalidMaxDecrease(tree.text.trim()));
   return {};
 };
 

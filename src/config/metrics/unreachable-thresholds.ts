@@ -8,7 +8,7 @@ import { quoteUserValue } from '../text/words.ts';
 import {
   type CounterRatio,
   getOutcomeThatRaisesRatio,
-  getRatioFullScale,
+  getRatioOrPercentScale,
   parseCounterRatio,
 } from './counter-ratios.ts';
 import { inferQueryScale } from './query-scale.ts';
@@ -38,15 +38,15 @@ export const findUnreachableThreshold = (metric: ThresholdedQuery): UnreachableT
   const ratioProblem = ratio === null ? null : checkRatioThresholds(metric, ratio);
   return (
     ratioProblem ??
-    checkFilteringComparison(metric, stripSetOperatorFilters(expression)) ??
+    checkComparisonDropsHealthyValues(metric, stripAndUnlessFromQuery(expression)) ??
     checkMillisecondThresholdOnSecondsQuery(metric, expression)
   );
 };
 
 const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): UnreachableThreshold | null => {
-  const selfDivision = checkSelfDivision(metric, ratio);
+  const selfDivision = checkQueryDividesValueByItself(metric, ratio);
   if (selfDivision !== null) return selfDivision;
-  const fullScale = getRatioFullScale(ratio);
+  const fullScale = getRatioOrPercentScale(ratio);
   if (fullScale === null) return checkThresholdAgainstValueRange(metric, ratio);
   if (fullScale === 1)
     return checkPercentThresholdOnRatioQuery(metric) ?? checkSwappedMinAndMax(metric, ratio, fullScale);
@@ -57,7 +57,7 @@ const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): Un
   );
 };
 
-const checkSelfDivision = (
+const checkQueryDividesValueByItself = (
   { min }: ThresholdedQuery,
   { isConstant, groupedFilterLabel }: CounterRatio,
 ): UnreachableThreshold | null => {
@@ -133,14 +133,14 @@ const checkThresholdAgainstValueRange = (
   const message = `The query returns values from ${minValue} to ${maxValue}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
   // If the query returns a percentage from 0 to 100, an unreachable threshold is only a warning. Users may set `max:
   // 100` on purpose, to report a value that never fails the canary.
-  return { key, message, isCertain: getRatioFullScale(ratio) === null };
+  return { key, message, isCertain: getRatioOrPercentScale(ratio) === null };
 };
 
 /** Returns the left operand of `A and B` or `A unless B`, because the result only has values from `A`. */
-const stripSetOperatorFilters = (expression: Expression): Expression => {
+const stripAndUnlessFromQuery = (expression: Expression): Expression => {
   const [left] = expression.args;
   return left !== undefined && isBinaryOperation(expression, 'and', 'unless')
-    ? stripSetOperatorFilters(left)
+    ? stripAndUnlessFromQuery(left)
     : expression;
 };
 
@@ -150,7 +150,7 @@ const FLIPPED_COMPARISONS: Readonly<Record<string, string>> = { '>': '<', '>=': 
  * Detects an alert-style query whose comparison filters out all healthy values, so that a healthy version would have no
  * data.
  */
-const checkFilteringComparison = (
+const checkComparisonDropsHealthyValues = (
   { min, max, onNoData }: ThresholdedQuery,
   expression: Expression,
 ): UnreachableThreshold | null => {

@@ -231,7 +231,7 @@ export const readCloudAuth = (reader: ConfigReader, name: InputName, target: Aut
   else authSettings = parseCloudAuthSettings(tree, target.cloud ?? host?.cloud ?? null, reader.report);
   if (authSettings === null) return null;
   const problems = [
-    ...listAuthTargetProblems(reader, authSettings, target, host),
+    ...listCloudAuthEndpointProblems(reader, authSettings, target, host),
     ...listAuthSettingConflicts(authSettings),
   ];
   const place = tree?.place ?? reader.getInput(target.input)?.tree.place ?? locateInput(reader, name);
@@ -257,7 +257,7 @@ const resolveDefaultCloudAuth = (
   return null;
 };
 
-const listAuthTargetProblems = (
+const listCloudAuthEndpointProblems = (
   reader: ConfigReader,
   { cloud }: CloudAuthSettings,
   target: AuthTarget,

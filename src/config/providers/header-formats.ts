@@ -48,7 +48,7 @@ export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
   const json = parseJsonHeaders(text.trim());
   if (json !== null) return json.map((header) => ({ text: header, line: 1 }));
   const lines = text.split('\n').map((rawLine, index) => ({ text: rawLine.trim(), line: index + 1 }));
-  const contentLines = flattenParentKeys(lines.filter(({ text: line }) => line !== '' && !line.startsWith('# ')));
+  const contentLines = flattenNestedHeaderYaml(lines.filter(({ text: line }) => line !== '' && !line.startsWith('# ')));
   return contentLines.flatMap(({ text: lineText, line }, index) => {
     const [previousLine, nextLine] = [contentLines[index - 1]?.text ?? '', contentLines[index + 1]?.text ?? ''];
     return parseHeadersWithAdjacentLines(lineText, previousLine, nextLine).map((header) => ({ text: header, line }));
@@ -77,7 +77,7 @@ const parseHeadersWithAdjacentLines = (line: string, previousLine: string, nextL
  * Removes parent keys such as `headers:`, and turns Prometheus's `authorization:` block, with its `type` and
  * `credentials`, into one header: https://prometheus.io/docs/prometheus/latest/configuration/configuration/#http_config
  */
-const flattenParentKeys = (lines: readonly HeaderLine[]): readonly HeaderLine[] => {
+const flattenNestedHeaderYaml = (lines: readonly HeaderLine[]): readonly HeaderLine[] => {
   const findKeyValue = (key: RegExp): string | undefined => lines.map(({ text }) => key.exec(text)?.[1]).find(Boolean);
   const credentials = lines.some(({ text }) => text === 'authorization:') ? findKeyValue(CREDENTIALS_KEY) : undefined;
   const flattenedLines: HeaderLine[] = [];

@@ -1,6 +1,6 @@
 // Checks that every metric has a source that can provide it, and that every scrape endpoint has a metric.
 
-import { getInputPosition } from '../../findings/position.ts';
+import { buildWholeInputPosition } from '../../findings/position.ts';
 import { isEndpointMetric } from '../endpoints/metric.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
@@ -46,7 +46,7 @@ export const rejectMetricsWithoutSource = (reader: ConfigReader, metrics: Parsed
   const canUseScraping = metrics === null || metrics.length === 0 || metrics.some(({ kind }) => kind !== 'measured');
   const scrapeHint = canUseScraping ? ', or set `scrape` to read the pods directly' : '';
   reader.report(
-    getInputPosition('prometheus'),
+    buildWholeInputPosition('prometheus'),
     `\`prometheus\` is missing, and \`metrics\` needs a provider. Set a URL such as \`service://monitoring/prometheus:9090\`${scrapeHint}`,
   );
 };

@@ -1,7 +1,7 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { Result } from '../../util/units.ts';
-import { readWebSource } from '../endpoints/web.ts';
+import { readWebMetricsInputs } from '../endpoints/web.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getScalarInput, getValidInput, locateInput, readTextInput } from '../reader/fields.ts';
 import { readPrometheusSpec } from './prometheus.ts';
@@ -13,8 +13,8 @@ import { listScrapeWarnings, parseRouterScrapeInput, parseScrapeInput } from './
 export const readMetricSources = (reader: ConfigReader): SourcesSpec => ({
   prometheus: readPrometheusSpec(reader),
   ...readScrapeSettings(reader),
-  scrapeRouter: readSourceInput(reader, 'scrape-router', parseRouterScrapeInput),
-  ...readWebSource(reader),
+  scrapeRouter: readScrapeEndpointInput(reader, 'scrape-router', parseRouterScrapeInput),
+  ...readWebMetricsInputs(reader),
 });
 
 /**
@@ -35,17 +35,17 @@ export const readValidMetricSources = (reader: ConfigReader): SourcesSpec => {
   return {
     prometheus: isValid ? prometheus : null,
     ...readScrapeSettings(reader),
-    scrapeRouter: readSourceInput(reader, 'scrape-router', parseRouterScrapeInput),
-    ...readWebSource(reader),
+    scrapeRouter: readScrapeEndpointInput(reader, 'scrape-router', parseRouterScrapeInput),
+    ...readWebMetricsInputs(reader),
   };
 };
 
 const readScrapeSettings = (reader: ConfigReader): Pick<SourcesSpec, 'scrape' | 'scrapeOff'> => {
-  const scrape = readSourceInput(reader, 'scrape', parseScrapeInput);
+  const scrape = readScrapeEndpointInput(reader, 'scrape', parseScrapeInput);
   return scrape === null && reader.getInput('scrape') !== null ? { scrape, scrapeOff: true } : { scrape };
 };
 
-const readSourceInput = <Source>(
+const readScrapeEndpointInput = <Source>(
   reader: ConfigReader,
   name: InputName,
   parse: (text: string) => Result<Source | null, string>,

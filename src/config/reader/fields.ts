@@ -1,4 +1,4 @@
-import { getInputPosition } from '../../findings/position.ts';
+import { buildWholeInputPosition } from '../../findings/position.ts';
 import type { FindConversions } from '../../kube/manifests/read.ts';
 import { getOwnValue } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
@@ -55,7 +55,7 @@ export const getValidInput = (reader: ConfigReader, name: InputName): Tree | nul
 
 /** Returns the position of an input's value. If the input is unset, the position only has its name. */
 export const locateInput = (reader: ConfigReader, name: InputName): SourcePosition =>
-  reader.getInput(name)?.tree.place ?? getInputPosition(name);
+  reader.getInput(name)?.tree.place ?? buildWholeInputPosition(name);
 
 /** Reads a duration within the input's limits. Returns null if it is unset, or is invalid and was reported. */
 export const readOptionalDurationInput = (
@@ -161,7 +161,7 @@ export const rejectInputIfSet = (reader: ConfigReader, name: InputName, message:
 export const requireInput = (reader: ConfigReader, name: InputName, hint = ''): void => {
   if (isInputCertainlyUnset(reader, name))
     reader.report(
-      getInputPosition(name),
+      buildWholeInputPosition(name),
       `\`${name}\` is missing. Set it in the workflow or the config file${hint}`,
       'missing-input',
     );

@@ -1,7 +1,7 @@
 // Reads the inputs that name a Kubernetes object, such as `deployment`, `service` and `namespace`.
 
 import {
-  findOtherWorkloadKind,
+  findNonDeploymentWorkloadKind,
   formatNotDeploymentMessage,
   type OtherWorkload,
 } from '../../kube/objects/other-workloads.ts';
@@ -30,12 +30,12 @@ const KIND_PREFIX_BY_INPUT: Readonly<Partial<Record<InputName, RegExp>>> = {
  */
 export const readNonDeploymentKind = (reader: ConfigReader): OtherWorkload | null => {
   const [kind = '', ...rest] = (readTextInput(reader, 'deployment') ?? '').split('/');
-  const workloadKind = rest.length === 1 ? findOtherWorkloadKind(kind) : null;
+  const workloadKind = rest.length === 1 ? findNonDeploymentWorkloadKind(kind) : null;
   return workloadKind?.workload === undefined ? null : workloadKind;
 };
 
 /** Returns true if `deployment` has the form `rollout/checkout` and an external controller runs the release. */
-export const namesArgoRollout = (reader: ConfigReader): boolean =>
+export const isDeploymentInputAnArgoRollout = (reader: ConfigReader): boolean =>
   reader.hasExternalController === true &&
   /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(readTextInput(reader, 'deployment') ?? '');
 
@@ -45,7 +45,7 @@ export const namesArgoRollout = (reader: ConfigReader): boolean =>
  */
 const findUnsupportedKindProblem = (name: InputName, text: string): string | null => {
   const [kind = '', ...rest] = text.split('/');
-  const workloadKind = name.endsWith('deployment') && rest.length === 1 ? findOtherWorkloadKind(kind) : null;
+  const workloadKind = name.endsWith('deployment') && rest.length === 1 ? findNonDeploymentWorkloadKind(kind) : null;
   return workloadKind === null
     ? null
     : `${formatNotDeploymentMessage(quoteUserValue(text), workloadKind)}. ${workloadKind.advice}`;
@@ -82,7 +82,7 @@ export const readObjectNameInput = (reader: ConfigReader, name: InputName, form:
   const tree = getValidInput(reader, name);
   if (tree?.kind !== 'scalar') return null;
   const hasOtherKindPrefix =
-    name === 'deployment' && (readNonDeploymentKind(reader) !== null || namesArgoRollout(reader));
+    name === 'deployment' && (readNonDeploymentKind(reader) !== null || isDeploymentInputAnArgoRollout(reader));
   const unprefixedName = tree.text
     .trim()
     .replace(hasOtherKindPrefix ? /^[^/]*\// : (KIND_PREFIX_BY_INPUT[name] ?? ''), '');
@@ -110,7 +110,7 @@ export const readObjectNameInput = (reader: ConfigReader, name: InputName, form:
     return null;
   }
   return readObjectName(
-    { ...tree, text: lowerCaseIfNeeded(text, form) },
+    { ...tree, text: lowerCaseInvalidObjectName(text, form) },
     form,
     withDefaultRule('invalid-name', reader).report,
   );
@@ -121,7 +121,7 @@ export const readObjectNameInput = (reader: ConfigReader, name: InputName, form:
  * names cannot. Random-looking text is left unchanged, because it may be a misplaced secret whose lowercase form would
  * not be masked.
  */
-const lowerCaseIfNeeded = (text: string, form: NameForm): string => {
+const lowerCaseInvalidObjectName = (text: string, form: NameForm): string => {
   const lowerCaseName = text.toLowerCase();
   const isOnlyCaseWrong =
     findObjectNameProblem(text, form) !== null && findObjectNameProblem(lowerCaseName, form) === null;

@@ -20,7 +20,7 @@ const readFollowersInput = (reader: ConfigReader): string | null =>
     ? readStringListInput(reader, 'followers').join(',')
     : readTextInput(reader, 'followers');
 
-export const readApplicationSpec = (
+export const readHelmApplyAndRelatedInputs = (
   reader: ConfigReader,
   images: Spec['images'] | null,
 ): { readonly application?: ApplicationSpec } => {
@@ -50,7 +50,7 @@ export const rejectPruneWithoutApply = (reader: ConfigReader): void => {
 };
 
 /** Rejects the inputs and workloads that cannot be combined with `helm`, `apply`, `followers` or `migrations`. */
-export const rejectInputsUnsupportedByWholeRelease = (reader: ConfigReader, until: Until | null): void => {
+export const rejectConflictsWithMultiResourceRelease = (reader: ConfigReader, until: Until | null): void => {
   const usedInput = APPLICATION_INPUTS.find((name) => reader.getInput(name) !== null);
   if (usedInput === undefined) return;
   const rejectCombination = (name: InputName, advice: string): void =>

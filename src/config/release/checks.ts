@@ -96,19 +96,19 @@ export const readChecksInput = (reader: ConfigReader): Pick<Spec, 'smoke' | 'wor
   const checks = tree.items.filter((item) => item.kind === 'map');
   for (const check of checks) reportInvalidCheckKeys(check, reader);
   const selectChecksOfKind = (kind: CheckKind): readonly MapTree[] =>
-    checks.filter((check) => (listCheckKinds(check).at(-1) ?? 'path') === kind);
+    checks.filter((check) => (listKindKeysInCheckEntry(check).at(-1) ?? 'path') === kind);
   const workflows = readWorkflowChecks(selectChecksOfKind('workflow'), reader);
   const jobs = readJobChecks(selectChecksOfKind('job'), reader);
   const smoke = selectChecksOfKind('path').map((check) => readHttpCheck(check, reader));
   return { smoke, ...(workflows.length > 0 && { workflows }), ...(jobs.length > 0 && { jobs }) };
 };
 
-const listCheckKinds = (tree: MapTree): readonly CheckKind[] =>
+const listKindKeysInCheckEntry = (tree: MapTree): readonly CheckKind[] =>
   CHECK_KINDS.filter((kind) => findMapEntry(tree, kind) !== null);
 
 const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void => {
   reportUnknownKeys(tree, 'check', CHECK_KEYS, report);
-  const presentKinds = listCheckKinds(tree);
+  const presentKinds = listKindKeysInCheckEntry(tree);
   const checkKind = presentKinds.at(-1) ?? 'path';
   if (presentKinds.length === 0 && !hasMisspeltKey(tree, CHECK_KINDS, CHECK_KEYS))
     report(tree.place, 'A check needs `path`, `workflow` or `job`');

@@ -20,9 +20,9 @@ const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {
   dr: 'destinationrule',
 };
 
-export const readClusterOptions = (reader: ConfigReader): ClusterOptionsSpec => ({
+export const readAllowCopyAndPromoteAtInputs = (reader: ConfigReader): ClusterOptionsSpec => ({
   allow: readListInput(reader, 'allow', (part) => readAllowEntry(reader, part)),
-  copy: readListInput(reader, 'copy', (part) => parseCopiedKind(reader, part)),
+  copy: readListInput(reader, 'copy', (part) => parseKindInCopyInput(reader, part)),
   promoteAt: readPromoteAt(reader),
 });
 
@@ -43,7 +43,7 @@ const readPromoteAt = (reader: ConfigReader): ClusterOptionsSpec['promoteAt'] =>
   return choice === '100' ? 'all-traffic' : 'last-step';
 };
 
-const parseCopiedKind = (reader: ConfigReader, { text, place }: TextPart): CopiedKind | null => {
+const parseKindInCopyInput = (reader: ConfigReader, { text, place }: TextPart): CopiedKind | null => {
   const lowerCaseText = text.toLowerCase();
   const singularName =
     getOwnValue(KIND_SHORT_NAMES, lowerCaseText) ?? lowerCaseText.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');

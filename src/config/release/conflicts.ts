@@ -11,7 +11,7 @@ import { type ConfigReader, isInputCertainlyUnset, locateInput, rejectInputIfSet
 import { readNonDeploymentKind } from '../reader/object-names.ts';
 import { withDefaultRule } from '../text/reporter.ts';
 import { formatBacktickList, quoteUserValue } from '../text/words.ts';
-import { rejectInputsUnsupportedByWholeRelease, rejectPruneWithoutApply } from './application.ts';
+import { rejectConflictsWithMultiResourceRelease, rejectPruneWithoutApply } from './application.ts';
 import { NO_METRICS_WARNING } from './external-controller.ts';
 import { rejectUntilWeightWithoutStep, warnOfApprovalExceedingTimeout } from './policy.ts';
 import { rejectStepsExceedingTimeout } from './steps.ts';
@@ -35,14 +35,14 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
   }
   rejectRequireEvidenceWithoutComparison(reader, inputs);
   warnOfDryRunMode(reader, inputs);
-  rejectSelfComparingMetrics(reader, inputs);
+  rejectMetricsIdenticalForBothVersions(reader, inputs);
 
   // Flagger and Argo Rollouts define their own steps, so the checks that depend on this action's steps are skipped for
   // their releases.
   if (steps !== null && reader.hasExternalController !== true) {
     const intervals = steps.map((step) => step.intervalMs);
     rejectStepsExceedingTimeout(steps, timeoutMs, reader);
-    rejectHoldWithoutRouter(reader, inputs);
+    rejectOnFailureHoldWithoutRouter(reader, inputs);
     warnOfInfrequentMeasurements(metrics ?? [], Math.min(...intervals), reader.warn);
     warnOfUnreachableFailureLimit(metrics ?? [], Math.max(...intervals), reader.warn);
     warnOfApprovalExceedingTimeout(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
@@ -52,7 +52,7 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
   rejectStableAsCanaryDeployment(reader, inputs);
   rejectCanaryDeploymentWithManifest(reader, inputs);
   rejectPruneWithoutApply(reader);
-  rejectInputsUnsupportedByWholeRelease(reader, conduct.until);
+  rejectConflictsWithMultiResourceRelease(reader, conduct.until);
   rejectAllTrafficWithPromoteAtLastStep(reader, inputs);
 };
 
@@ -87,7 +87,10 @@ const warnOfDryRunMode = (reader: ConfigReader, { metrics, judgement }: ReleaseI
  * An error rate `ceiling` does not help. It only applies while stable is below it, and here stable has the same value
  * as the canary.
  */
-const rejectSelfComparingMetrics = (reader: ConfigReader, { metrics, sources, judgement }: ReleaseInputs): void => {
+const rejectMetricsIdenticalForBothVersions = (
+  reader: ConfigReader,
+  { metrics, sources, judgement }: ReleaseInputs,
+): void => {
   // With `scrape`, a metric does not need to select by version, because scraping the pods directly separates canary
   // from stable anyway.
   if (metrics === null || sources.scrape !== null || judgement.mode === 'dry-run') return;
@@ -107,7 +110,7 @@ const readsSameCountersForBothVersions = (metric: ConfiguredMetric): boolean => 
   return metric.kind === 'latency' && !hasPerVersionPlaceholder(metric.histogram);
 };
 
-const rejectHoldWithoutRouter = (reader: ConfigReader, { conduct, splitBy }: ReleaseInputs): void => {
+const rejectOnFailureHoldWithoutRouter = (reader: ConfigReader, { conduct, splitBy }: ReleaseInputs): void => {
   if (conduct.onFailure !== 'hold') return;
   if (splitBy === 'replicas' || readNonDeploymentKind(reader)?.workload !== undefined)
     reader.report(

@@ -6,7 +6,7 @@ import type { FollowedControlSpec } from '../../model/external-spec.ts';
 import type { Spec } from '../../model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, readChoiceInput } from '../reader/fields.ts';
-import { namesArgoRollout } from '../reader/object-names.ts';
+import { isDeploymentInputAnArgoRollout } from '../reader/object-names.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
 const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly InputName[]])[] = [
@@ -52,7 +52,8 @@ export const readExternalControllerSettings = (
           createConfigFinding('input-owned-by-controller', input.tree.place, `Remove \`${name}\`. ${advice}`),
         );
     }
-  const isKindNamed = namesArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
+  const isKindNamed =
+    isDeploymentInputAnArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
   return { followed: { foreign, isKindNamed, otherwise: [] } };
 };
 
@@ -67,10 +68,12 @@ export const NO_METRICS_WARNING = createFinding(
 );
 export const NO_METRICS_WARNING_TEXT = formatFindingWithPosition(NO_METRICS_WARNING);
 
-export const buildExternalControlSpec = (
+export const buildFlaggerOrArgoCommandSettings = (
   reader: ConfigReader,
   { engine, timeoutMs }: Pick<Spec, 'engine' | 'timeoutMs'>,
 ): FollowedControlSpec => ({
   ...(engine === undefined ? {} : { engine }),
-  ...(reader.hasExternalController === true ? { followed: { isKindNamed: namesArgoRollout(reader), timeoutMs } } : {}),
+  ...(reader.hasExternalController === true
+    ? { followed: { isKindNamed: isDeploymentInputAnArgoRollout(reader), timeoutMs } }
+    : {}),
 });

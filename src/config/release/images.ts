@@ -70,7 +70,7 @@ const readImageEntry = (part: TextPart, report: ReportError): ImageChange | null
  * Rewrites the map style `web: ghcr.io/acme/web:1` as `web=ghcr.io/acme/web:1`. A registry's port does not match,
  * because no space follows its colon.
  */
-const toContainerAssignment = ({ text, place }: TextPart): TextPart => ({
+const toContainerEqualsImageSyntax = ({ text, place }: TextPart): TextPart => ({
   text: text.replace(/^([a-z0-9-]+):\s+(?=\S+$)/, '$1='),
   place,
 });
@@ -100,7 +100,7 @@ export const readImageInput = (
     report(tree.place, JSON_OBJECT_MESSAGE);
     return null;
   }
-  const parts = splitOnCommasAndLines(tree).map(toContainerAssignment).flatMap(splitSpaceSeparatedImages);
+  const parts = splitOnCommasAndLines(tree).map(toContainerEqualsImageSyntax).flatMap(splitSpaceSeparatedImages);
   if (parts.length === 0) {
     report(tree.place, 'The image is empty');
     return null;

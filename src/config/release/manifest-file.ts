@@ -44,7 +44,8 @@ export const readManifestFileObjects = (reader: ConfigReader): ManifestFile | nu
     return reject(
       describeMissingFile(path, 'Check that an earlier step checks out or generates it', reader.readWorkspaceFile),
     );
-  if (result.kind === 'refused') return reject(describeFolderAsManifest(path, result.inside ?? [], result.why, reader));
+  if (result.kind === 'refused')
+    return reject(explainFolderPassedAsManifest(path, result.inside ?? [], result.why, reader));
 
   const { objects, issues } = parseManifestObjects(path, result.text, reader);
   for (const { at, message, rule } of issues) reader.report(at, message, rule);
@@ -65,7 +66,7 @@ const KUSTOMIZATION_FILE = /(?:^|\/)kustomization\.ya?ml$/;
  * Builds the error for a folder passed as `manifest`, as users would pass it to `kubectl apply -f` or `helm upgrade`.
  * It suggests a file from `yamlFiles` if possible.
  */
-const describeFolderAsManifest = (
+const explainFolderPassedAsManifest = (
   path: string,
   yamlFiles: readonly string[],
   fallbackMessage: string,

@@ -3,7 +3,7 @@
 import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
 import { getImageRepository } from '../../kube/objects/image-name.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
-import { findOtherWorkloadKind, formatNotDeploymentMessage } from '../../kube/objects/other-workloads.ts';
+import { findNonDeploymentWorkloadKind, formatNotDeploymentMessage } from '../../kube/objects/other-workloads.ts';
 import type { ImageChange } from '../../model/spec.ts';
 import { asArray, asRecord, asString, isRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
@@ -101,13 +101,13 @@ const explainMissingDeployment = (
 
 const describeUnsupportedWorkload = ({ name, kind, content }: LocatedManifestObject): string => {
   const group = getApiGroup({ apiVersion: asString(content['apiVersion']) ?? '' });
-  const workloadKind = findOtherWorkloadKind(`${kind}.${group}`);
+  const workloadKind = findNonDeploymentWorkloadKind(`${kind}.${group}`);
   return workloadKind === null
     ? `${quoteUserValue(name)} is a ${kind}. Only Deployments support canary releases from a manifest`
     : `${formatNotDeploymentMessage(quoteUserValue(name), workloadKind)}. ${workloadKind.advice}`;
 };
 
-const withoutReporting = (reader: ConfigReader): ConfigReader => ({
+const withoutConfigErrorReporting = (reader: ConfigReader): ConfigReader => ({
   ...reader,
   report: () => undefined,
   warn: () => undefined,
@@ -119,7 +119,7 @@ const withoutReporting = (reader: ConfigReader): ConfigReader => ({
  */
 export const inferDeploymentFromManifest = (reader: ConfigReader, images: readonly ImageChange[]): string | null => {
   if (reader.getInput('deployment') !== null || reader.isPossiblyUnread('deployment')) return null;
-  const objects = readManifestFileObjects(withoutReporting(reader))?.objects ?? [];
+  const objects = readManifestFileObjects(withoutConfigErrorReporting(reader))?.objects ?? [];
   const [onlyMatch, ...otherDeployments] = objects.filter(({ kind }) => kind === 'Deployment');
   if (onlyMatch === undefined || otherDeployments.length > 0 || findOtherWorkloadRunningImage(objects, images) !== null)
     return null;
@@ -150,7 +150,7 @@ const findOtherWorkloadRunningImage = (
 
 /** Explains why `deployment` cannot be inferred from `manifest`. Returns null if the manifest could not be read. */
 export const explainUninferableDeployment = (reader: ConfigReader, images: readonly ImageChange[]): string | null => {
-  const file = readManifestFileObjects(withoutReporting(reader));
+  const file = readManifestFileObjects(withoutConfigErrorReporting(reader));
   if (file === null) return null;
   const deployments = file.objects.filter(({ kind }) => kind === 'Deployment');
   const imageOwner = deployments.length === 1 ? findOtherWorkloadRunningImage(file.objects, images) : null;

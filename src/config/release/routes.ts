@@ -157,7 +157,7 @@ const readCrossNamespaceRoute = (
 };
 
 /** Builds the error for a `route` entry without a `/`, which may be a kind, a router or the name of a route. */
-const describeSingleWordRoute = (text: string, word: string, catalog: AdapterCatalog): string => {
+const describeRouteInputWithoutSlash = (text: string, word: string, catalog: AdapterCatalog): string => {
   const kind = resolveRouteKind(word, undefined, catalog);
   if (kind.ok || catalog.routeKinds.some(({ router }) => router === word))
     return describeMissingRouteName(word, catalog);
@@ -178,7 +178,7 @@ const readRouteEntry = (part: TextPart, catalog: AdapterCatalog, report: ReportE
     return null;
   }
   if (name === undefined) {
-    report(part.place, describeSingleWordRoute(part.text, word, catalog));
+    report(part.place, describeRouteInputWithoutSlash(part.text, word, catalog));
     return null;
   }
   const kind = resolveRouteKind(word, name, catalog);
@@ -195,7 +195,7 @@ const readRouteEntry = (part: TextPart, catalog: AdapterCatalog, report: ReportE
  * Parses the `route` input, which is `replicas`, `selector`, or a list of `KIND/NAME` that all use the same router.
  * Reports every error, and returns null if there is any.
  */
-export const readRouteChoice = (tree: Tree, catalog: AdapterCatalog, report: ReportError): RouteChoice | null => {
+export const readRouteInputEntries = (tree: Tree, catalog: AdapterCatalog, report: ReportError): RouteChoice | null => {
   const parts = splitOnCommasAndLines(tree);
   const kind = parts.length === 1 ? parseReplicasOrSelectorRoute(parts[0]?.text.toLowerCase()) : undefined;
   if (kind !== undefined) return { kind };

@@ -41,7 +41,7 @@ export const readRolloutSteps = (reader: ConfigReader, splitBy: SplitBy): readon
     reader.report(getStepsPosition(reader), `Too many steps (${steps.length}). The maximum is ${MAX_STEPS}`);
   if (splitBy === 'replicas') rejectFullWeightWithReplicas(steps, reader);
   if (splitBy === 'selector') rejectPartialWeightsWithSelector(steps, reader);
-  else rejectUselessZeroWeight(steps, reader);
+  else rejectZeroWeightStepWithoutTraffic(steps, reader);
   warnOfShortInterval(steps, reader);
   warnOfRatioLikeWeights(steps, reader);
   return steps;
@@ -87,7 +87,10 @@ export const resolveSelectorSwitchFallback = (
  * Rejects a first step at weight 0 if no later step follows, or if neither `preview` nor `match` is set. At weight 0,
  * only requests selected by those inputs reach the canary.
  */
-const rejectUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], reader: ConfigReader): void => {
+const rejectZeroWeightStepWithoutTraffic = (
+  [first, ...laterSteps]: readonly StepSpec[],
+  reader: ConfigReader,
+): void => {
   if (first?.weight !== 0) return;
   const place = getStepsPosition(reader);
   if (laterSteps.length === 0)
@@ -132,7 +135,7 @@ const warnOfShortInterval = (steps: readonly StepSpec[], reader: ConfigReader): 
   );
 };
 
-const getDefaultPercentages = (splitBy: SplitBy, isBlueGreen: boolean): readonly number[] => {
+const getDefaultWeightPercentages = (splitBy: SplitBy, isBlueGreen: boolean): readonly number[] => {
   if (splitBy === 'selector') return [0];
   if (isBlueGreen) return [DEFAULT_BLUE_GREEN_PERCENTAGE];
   const weights = splitBy === 'replicas' ? DEFAULT_REPLICA_WEIGHTS : DEFAULT_WEIGHTS;
@@ -159,7 +162,8 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
       '`blue-green` sends all traffic to one version, but with `route: replicas` stable keeps receiving traffic. Use `route: selector`',
     );
   let weights: readonly BasisPoints[] | null;
-  if (weightsInput === null) weights = getDefaultPercentages(splitBy, isBlueGreen).map((percent) => percent * 100);
+  if (weightsInput === null)
+    weights = getDefaultWeightPercentages(splitBy, isBlueGreen).map((percent) => percent * 100);
   else weights = readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
   if (weights === null) return null;
 

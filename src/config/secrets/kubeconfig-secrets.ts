@@ -23,27 +23,27 @@ export const listKubeconfigSecrets = (input: string): readonly string[] => {
   const kubeconfig = classifyKubeconfigInput(input);
   if (kubeconfig.kind === 'path') return isTokenLikePath(kubeconfig.path) ? [kubeconfig.path] : [];
   const documents = kubeconfig.kind === 'damaged' ? null : parseYamlObjects(kubeconfig.text);
-  if (kubeconfig.kind === 'damaged' || documents === null) return listLinesAndFragments(input);
-  const rawSecrets = containsIgnoringQuoting(kubeconfig.text, input)
+  if (kubeconfig.kind === 'damaged' || documents === null) return splitKubeconfigIntoPiecesToMask(input);
+  const rawSecrets = containsTextIgnoringQuotesAndSpaces(kubeconfig.text, input)
     ? [input].filter((text) => !text.includes('\n'))
-    : listLinesAndFragments(input);
+    : splitKubeconfigIntoPiecesToMask(input);
   const credentials = documents.flatMap((document) => listKubeconfigCredentials(document));
   return [
     ...rawSecrets,
     ...credentials,
-    ...credentials.flatMap(listLongFragments),
-    ...listWrappedValueLines(kubeconfig.text),
+    ...credentials.flatMap(listLongUnbrokenSubstrings),
+    ...listLinesOfWrappedYamlValues(kubeconfig.text),
   ];
 };
 
 /** Returns true if the text is an unencoded kubeconfig, which consists mostly of non-secret names and URLs. */
 export const isPlainKubeconfig = (input: string): boolean => {
   const kubeconfig = classifyKubeconfigInput(input);
-  return kubeconfig.kind === 'content' && containsIgnoringQuoting(kubeconfig.text, input);
+  return kubeconfig.kind === 'content' && containsTextIgnoringQuotesAndSpaces(kubeconfig.text, input);
 };
 
 /** Returns true if the raw input contains the text, ignoring quotes, backslashes and whitespace. */
-const containsIgnoringQuoting = (text: string, input: string): boolean =>
+const containsTextIgnoringQuotesAndSpaces = (text: string, input: string): boolean =>
   stripQuotesAndWhitespace(input).includes(stripQuotesAndWhitespace(text));
 
 const stripQuotesAndWhitespace = (text: string): string => text.replaceAll(/\\+[nrt]|[\\"'`\s]/g, '');
@@ -59,16 +59,19 @@ const isTokenLikePath = (path: string): boolean => {
  * are needed because a damaged kubeconfig may be printed with different line breaks, and the GitHub runner masks line
  * by line.
  */
-const listLinesAndFragments = (text: string): readonly string[] => [...text.split('\n'), ...listLongFragments(text)];
+const splitKubeconfigIntoPiecesToMask = (text: string): readonly string[] => [
+  ...text.split('\n'),
+  ...listLongUnbrokenSubstrings(text),
+];
 
-const listLongFragments = (text: string): readonly string[] =>
+const listLongUnbrokenSubstrings = (text: string): readonly string[] =>
   text.split(/\\[nr]|[\s"',{}[\]\\]+/).filter((piece) => piece.length >= MIN_FRAGMENT_LENGTH);
 
 /**
  * Lists the lines of a long kubeconfig value, such as a token, that YAML has wrapped, so that each can be masked. Each
  * piece is either alone on its line or followed by a backslash.
  */
-const listWrappedValueLines = (text: string): readonly string[] =>
+const listLinesOfWrappedYamlValues = (text: string): readonly string[] =>
   text.split('\n').flatMap((line) => {
     const match = /^\s*["']?([\w+/=.-]{32,})["'\\]*\s*$|(?<![\w+/=.-])([\w+/=.-]{32,})\\\s*$/.exec(line);
     return match?.[1] ?? match?.[2] ?? [];

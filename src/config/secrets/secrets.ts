@@ -2,7 +2,7 @@ import type { InputName } from '../inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/notifier-inputs.ts';
 import { parseHeaderLines } from '../providers/header-formats.ts';
 import {
-  findAssignedCredentials,
+  findCredentialsAfterEqualsSign,
   findCredentialsInText,
   findRandomLookingStrings,
   isCredentialName,
@@ -102,10 +102,18 @@ const SECRET_EXTRACTORS: Readonly<Record<string, SecretExtractor>> = {
   'github-token': (text) => [text, ...text.split(/\s+/)],
   kubeconfig: listKubeconfigSecrets,
   'prometheus-headers': listSecretsInHeaders,
-  prometheus: (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedCredentials(text)],
+  prometheus: (text) => [
+    ...listUrlSecrets(text),
+    ...findCredentialsInText(text),
+    ...findCredentialsAfterEqualsSign(text),
+  ],
   'prometheus-ca': listSecretsInCaBundle,
   'store-headers': listSecretsInHeaders,
-  'store-url': (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedCredentials(text)],
+  'store-url': (text) => [
+    ...listUrlSecrets(text),
+    ...findCredentialsInText(text),
+    ...findCredentialsAfterEqualsSign(text),
+  ],
   'store-ca': listSecretsInCaBundle,
   'web-headers': listSecretsInHeaders,
   'load-headers': listSecretsInHeaders,
@@ -146,5 +154,5 @@ const createDefaultSecretExtractor =
   (text: string): readonly string[] => {
     const credentials = findCredentialsInText(text);
     if (INPUTS_WITH_ASSIGNMENTS.includes(name)) return credentials;
-    return [...credentials, ...findAssignedCredentials(text)];
+    return [...credentials, ...findCredentialsAfterEqualsSign(text)];
   };

@@ -24,12 +24,12 @@ const guessIntendedPercentage = (text: string): string => {
  * Builds the error for an invalid `max-increase`. The value needs a `%` sign, because a bare number could be either a
  * fraction or a factor.
  */
-export const describeInvalidIncrease = (text: string): string => {
+export const describeInvalidMaxIncrease = (text: string): string => {
   const suggestion = text !== '' && Number(text) >= 0 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
   return `Invalid increase ${quoteUserValue(text)}. Use a percentage such as \`20%\`${suggestion}`;
 };
 
-export const describeInvalidDecrease = (text: string): string => {
+export const describeInvalidMaxDecrease = (text: string): string => {
   const suggestion =
     Number(text) > 0 && Number(text) < 100 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
   return `Invalid decrease ${quoteUserValue(text)}. Use a percentage below 100%, such as \`10%\`${suggestion}`;

@@ -12,7 +12,7 @@ import {
   type YAMLError,
 } from 'yaml';
 import type { Position } from '../../findings/finding.ts';
-import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
+import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
 import { explainCommonYamlMistake } from '../../kube/manifests/syntax-errors.ts';
 import { stripSurroundingQuotes } from './quotes.ts';
 import { appendKeyPath, quoteUserValue } from './words.ts';
@@ -73,7 +73,7 @@ export interface TextPart {
 
 /** Wraps an input's text in a scalar node. Only multi-line inputs get line and column numbers. */
 export const createInputTree = (name: string, text: string): ScalarTree => {
-  const place = getInputPosition(name);
+  const place = buildWholeInputPosition(name);
   const getPosition = (offset: number): SourcePosition => {
     const before = text.slice(0, offset).split('\n');
     return { ...place, line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
@@ -123,7 +123,7 @@ export const mapTreePositions = (tree: Tree, mapPosition: (place: SourcePosition
   return { ...tree, place, entries };
 };
 
-const splitScalar = (tree: ScalarTree, separator: RegExp): readonly TextPart[] => {
+const splitYamlScalarIntoParts = (tree: ScalarTree, separator: RegExp): readonly TextPart[] => {
   const parts: TextPart[] = [];
   let offset = 0;
   for (const piece of blankOutComments(tree.text).split(separator)) {
@@ -137,7 +137,7 @@ const splitScalar = (tree: ScalarTree, separator: RegExp): readonly TextPart[] =
 /** Returns the non-empty lines of a scalar, or the items of a list. */
 export const splitIntoLines = (tree: Tree): readonly TextPart[] => {
   if (tree.kind === 'map') return [];
-  if (tree.kind === 'scalar') return splitScalar(tree, /\n/).filter((part) => part.text !== '');
+  if (tree.kind === 'scalar') return splitYamlScalarIntoParts(tree, /\n/).filter((part) => part.text !== '');
   return tree.items
     .filter((item) => item.kind === 'scalar')
     .map((item) => ({ text: item.text.trim(), place: item.place }))
@@ -153,7 +153,7 @@ const COMMA_OR_NEWLINE = /\n|,(?!,?\})/g;
  */
 export const splitOnCommasAndLines = (tree: Tree): readonly TextPart[] => {
   if (tree.kind !== 'scalar') return splitIntoLines(tree);
-  const pieces = splitScalar(tree, COMMA_OR_NEWLINE);
+  const pieces = splitYamlScalarIntoParts(tree, COMMA_OR_NEWLINE);
   const separators = blankOutComments(tree.text).match(COMMA_OR_NEWLINE) ?? [];
   return pieces.filter((piece, index) => {
     const before = index === 0 ? '\n' : separators[index - 1];
@@ -226,7 +226,7 @@ export const parseYaml = (file: string, rawText: string, root: string): ParsedYa
       issues: [createConfigFinding('invalid-yaml', getPositionAtOffset(context, firstError.pos[0], root), message)],
     };
   }
-  const tree = document.contents === null ? null : buildTree(context, document.contents, root, 0);
+  const tree = document.contents === null ? null : buildYamlTreeWithPositions(context, document.contents, root, 0);
   return { tree, issues: context.issues };
 };
 
@@ -287,7 +287,7 @@ const getPositionAtOffset = (context: YamlParseContext, offset: number, path: st
 
 const getNodeStartOffset = (node: Node | null): number => node?.range?.[0] ?? 0;
 
-const buildTree = (context: YamlParseContext, node: Node, path: string, depth: number): Tree => {
+const buildYamlTreeWithPositions = (context: YamlParseContext, node: Node, path: string, depth: number): Tree => {
   const place = getPositionAtOffset(context, getNodeStartOffset(node), path);
   context.count.nodes += 1;
   if (depth > MAX_YAML_DEPTH || context.count.nodes > MAX_YAML_NODES) {
@@ -298,7 +298,7 @@ const buildTree = (context: YamlParseContext, node: Node, path: string, depth: n
   }
   if (isAlias(node)) {
     const target = node.resolve(context.document);
-    if (target !== undefined) return buildTree(context, target, path, depth + 1);
+    if (target !== undefined) return buildYamlTreeWithPositions(context, target, path, depth + 1);
     context.issues.push(
       createConfigFinding('invalid-yaml', place, `Unknown YAML alias ${quoteUserValue(`*${node.source}`)}`),
     );
@@ -307,7 +307,7 @@ const buildTree = (context: YamlParseContext, node: Node, path: string, depth: n
   if (isMap(node)) return { kind: 'map', place, entries: buildMapEntries(context, node.items, path, depth) };
   if (isSeq(node)) {
     const items = node.items.map((item, index) =>
-      buildTree(context, item as Node, appendKeyPath(path, index), depth + 1),
+      buildYamlTreeWithPositions(context, item as Node, appendKeyPath(path, index), depth + 1),
     );
     return { kind: 'list', place, items };
   }
@@ -335,7 +335,9 @@ const buildMapEntries = (
     const key = item.key as Node | null;
     const name = isScalar(key) ? (key.source ?? String(key.value)) : null;
     if (name === '<<' && item.value !== null) {
-      mergedEntries.push(...listMergeKeyEntries(buildTree(context, item.value as Node, path, depth + 1)));
+      mergedEntries.push(
+        ...listMergeKeyEntries(buildYamlTreeWithPositions(context, item.value as Node, path, depth + 1)),
+      );
       continue;
     }
     const place = getPositionAtOffset(
@@ -356,7 +358,8 @@ const buildMapEntries = (
     } else {
       lineOfKey.set(name, place.line);
       const value = item.value as Node | null;
-      const tree = value === null ? createNullNode(place) : buildTree(context, value, place.path, depth + 1);
+      const tree =
+        value === null ? createNullNode(place) : buildYamlTreeWithPositions(context, value, place.path, depth + 1);
       entries.push({ key: name, place, value: tree });
     }
   }
@@ -378,7 +381,7 @@ const listMergeKeyEntries = (tree: Tree): readonly YamlMapEntry[] => {
 const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourcePosition): Tree => {
   const { value } = node;
   if (typeof value === 'string')
-    return { kind: 'scalar', value, text: value, place, at: createScalarLocator(context, node, value, place) };
+    return { kind: 'scalar', value, text: value, place, at: createYamlScalarOffsetMapper(context, node, value, place) };
   if (value === null) return createNullNode(place);
   const text = typeof value === 'number' ? (node.source ?? String(value)) : String(value);
   const scalarValue = typeof value === 'number' || typeof value === 'boolean' ? value : text;
@@ -389,7 +392,7 @@ const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourceP
  * Returns a function that maps an offset in a scalar's value to its position in the file. The position is exact unless
  * YAML escapes or line folding changed the text.
  */
-const createScalarLocator = (
+const createYamlScalarOffsetMapper = (
   context: YamlParseContext,
   node: Scalar,
   value: string,

@@ -30,7 +30,7 @@ export const getRevisionAnnotation = (object: KubeObject | null): string | null 
  * True if the object's pod template has the revision's annotation and images. The annotation alone is not enough,
  * because `kubectl set image` leaves it unchanged.
  */
-export const hasRevisionTemplate = (
+export const podTemplateMatchesRevision = (
   object: KubeObject | null,
   { images, mark }: Pick<FollowedRevision, 'images' | 'mark'>,
 ): boolean =>
@@ -41,7 +41,7 @@ export const hasRevisionTemplate = (
     ),
   );
 
-export const createReason = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({
+export const createOutcomeReason = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({
   code,
   text,
   metric,
@@ -56,11 +56,11 @@ export const buildSupersededStatus = (
     revision.images.some((candidate) => candidate.container === container),
   );
   const imagesText = toSanitizedLine(images.map(({ image }) => image).join(', ')) || 'another pod template';
-  const isReverted = images.length > 0 && hasRevisionTemplate(stable, { images, mark: null });
+  const isReverted = images.length > 0 && podTemplateMatchesRevision(stable, { images, mark: null });
   const text = isReverted
     ? `The pod template was reverted to ${imagesText}, which stable runs`
     : `Replaced by a release of ${imagesText}`;
-  return { ...UNNOTICED_STATUS, phase: 'superseded', weight: null, reason: createReason('superseded', text) };
+  return { ...UNNOTICED_STATUS, phase: 'superseded', weight: null, reason: createOutcomeReason('superseded', text) };
 };
 
 /**
@@ -92,7 +92,7 @@ export const parseGoDuration = (text: string): Ms | null => {
 };
 
 /** Builds the patch that sets a boolean `spec` field. Returns no request if the field already has that value. */
-export const buildSpecFlagPatch = (
+export const buildBooleanSpecFieldPatch = (
   { ref, object }: ControllerSnapshot,
   field: string,
   value: boolean,

@@ -1,4 +1,4 @@
-import { createMetricState, listAnalysedBounds, resetMetricForNewStep } from '../../analysis/metric-state.ts';
+import { createMetricState, listAnalysedLatencyBounds, resetMetricForNewStep } from '../../analysis/metric-state.ts';
 import {
   type ControllerCheck,
   type ExternalReleaseStatus,
@@ -8,7 +8,7 @@ import {
 } from '../../model/external.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Phase, Rollout, StepMetric, StepRecord, Wait } from '../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../model/traffic.ts';
 import { createStageState } from '../../rollout/machine/stage.ts';
 import { updateStepRecord } from '../../rollout/machine/steps.ts';
 import type { Ms } from '../../util/units.ts';
@@ -42,7 +42,7 @@ export const applyControllerStatus = (
   const reason = selectOutcomeReason(previous, standing, stop);
   const updated = { ...previous, followed: { standing, commands, wasWatched }, asked, reason, skipsSteps };
   const withUpdatedSteps = syncStepsWithController(updated, standing, now);
-  const waits = computeActiveWaits(updated, standing, now);
+  const waits = computePauseOrApprovalWaits(updated, standing, now);
   const isStopping = stop !== null && !isControllerReleaseOver(standing) && standing.phase !== 'promoting';
   return {
     ...withUpdatedSteps,
@@ -72,7 +72,11 @@ const selectOutcomeReason = (
   return stop ?? (keepsPreviousReason ? previous.reason : reason);
 };
 
-const computeActiveWaits = ({ waits, asked }: Rollout, { wait }: ExternalReleaseStatus, now: Ms): readonly Wait[] => {
+const computePauseOrApprovalWaits = (
+  { waits, asked }: Rollout,
+  { wait }: ExternalReleaseStatus,
+  now: Ms,
+): readonly Wait[] => {
   if (wait === null) return [];
   if (waits[0]?.kind === wait) return waits;
   if (wait !== 'paused') return [{ kind: wait, since: now }];
@@ -86,7 +90,7 @@ const computeTrafficState = (
   status: ExternalReleaseStatus,
   now: Ms,
 ): Rollout['traffic'] => {
-  const verified = status.weight === null ? null : toWeightOnlyTraffic(status.weight);
+  const verified = status.weight === null ? null : buildTrafficSplitFromWeight(status.weight);
   // A finished release is assumed to have had canary traffic, because it may have run entirely between two polls.
   const mayHaveHadTraffic = steps.length > 0 || status.weight !== 0 || isControllerReleaseOver(status);
   return {
@@ -113,13 +117,13 @@ const syncStepsWithController = (rollout: Rollout, { phase, step }: ExternalRele
     }
     case 'promoting':
     case 'promoted':
-      return closeStepsBefore(rollout, rollout.plan.steps.length, now);
+      return markEarlierStepsFinished(rollout, rollout.plan.steps.length, now);
     default:
-      return updateCurrentStepRecord(rollout, now, isObservedFailure(rollout) ? 'failed' : 'aborted');
+      return updateCurrentStepRecord(rollout, now, didReleaseFailWhileMonitored(rollout) ? 'failed' : 'aborted');
   }
 };
 
-const isObservedFailure = ({ reason, followed }: Rollout): boolean =>
+const didReleaseFailWhileMonitored = ({ reason, followed }: Rollout): boolean =>
   followed?.wasWatched === true && !['cancelled', 'aborted-by-user', 'superseded'].includes(reason?.code ?? '');
 
 /**
@@ -131,7 +135,7 @@ const resetStepsAndMetrics = (rollout: Rollout): Rollout => ({
   step: -1,
   steps: [],
   metrics: rollout.plan.metrics.map((spec) =>
-    createMetricState(spec.name, listAnalysedBounds(spec, rollout.plan.judgement)),
+    createMetricState(spec.name, listAnalysedLatencyBounds(spec, rollout.plan.judgement)),
   ),
 });
 
@@ -152,7 +156,7 @@ const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms): Step
  * Marks the steps before `index` as finished. A step that fell entirely between two polls counts as passed if there was
  * enough time for it to run, and otherwise as skipped.
  */
-const closeStepsBefore = (rollout: Rollout, index: number, now: Ms): Rollout => {
+const markEarlierStepsFinished = (rollout: Rollout, index: number, now: Ms): Rollout => {
   const withClosedStep = updateCurrentStepRecord(rollout, now, rollout.skipsSteps ? 'skipped' : 'passed');
   const firstUnobservedIndex = withClosedStep.steps.length;
   const unobservedSteps = rollout.plan.steps
@@ -171,7 +175,7 @@ const closeStepsBefore = (rollout: Rollout, index: number, now: Ms): Rollout => 
 
 const advanceToStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   if (step === rollout.step) return rollout;
-  const withClosedSteps = closeStepsBefore(rollout, step, now);
+  const withClosedSteps = markEarlierStepsFinished(rollout, step, now);
   // The controller changed the weight at some time since the previous poll. The new step is dated from that poll, so
   // that it includes the first failed requests at the new weight.
   const since = rollout.followed?.wasWatched === true ? rollout.lookedAt : now;

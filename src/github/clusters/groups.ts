@@ -52,14 +52,14 @@ export interface ReleaseGroup {
 export const ALL_CLUSTERS = 'all clusters';
 
 /** True if a commit status name or a comment body belongs to the combined report of several clusters or services. */
-export const isCombinedReport = (context: string, body: string): boolean =>
+export const isReleaseGroupStatusOrComment = (context: string, body: string): boolean =>
   / \(all (?:clusters|services in .+)\)$/.test(context) || /^<!-- canary-rollout-(?:clusters|services):/.test(body);
 
 /** Returns the newest commit status with this name. GitHub compares status names case-insensitively. */
 export const findLatestCommitStatus = (statuses: readonly CommitStatus[], name: string): CommitStatus | undefined =>
   statuses.filter(({ context }) => context.toLowerCase() === name.toLowerCase()).toSorted((a, b) => b.id - a.id)[0];
 
-const buildRowFromStatuses = (
+const buildReportRowFromCommitStatuses = (
   statuses: readonly CommitStatus[],
   target: ReportTarget,
   name: string,
@@ -73,7 +73,10 @@ const buildRowFromStatuses = (
   return { name, wave, standing, text: text || RELEASE_STATUS_DISPLAY[standing].words, runUrl };
 };
 
-const createClustersGroup = (member: ReleaseGroupMember, waves: NonNullable<RunInfo['clusters']>): ReleaseGroup => ({
+const createMultiClusterReleaseGroup = (
+  member: ReleaseGroupMember,
+  waves: NonNullable<RunInfo['clusters']>,
+): ReleaseGroup => ({
   kind: 'clusters',
   context: buildCommitStatusName({ ...member, cluster: ALL_CLUSTERS }),
   parallel: waves.find((wave) => wave.includes(member.cluster))?.length ?? 1,
@@ -81,7 +84,7 @@ const createClustersGroup = (member: ReleaseGroupMember, waves: NonNullable<RunI
     `<!-- canary-rollout-clusters:${escapeCommentMarkerText(`${member.namespace}/${member.deployment}/${sha}`)} -->`,
   render: (commit, statuses) => {
     const buildClusterRow = (cluster: string, wave: number | null): ReleaseStatusRow =>
-      buildRowFromStatuses(statuses, { ...member, cluster }, cluster, wave);
+      buildReportRowFromCommitStatuses(statuses, { ...member, cluster }, cluster, wave);
     const listedNames = new Set(waves.flat().map((cluster) => cluster.toLowerCase()));
     const unlistedClusters = [...new Set(statuses.map(({ context }) => parseCommitStatusName(context)?.cluster ?? ''))]
       .filter((cluster) => isClusterName(cluster) && !listedNames.has(cluster.toLowerCase()))
@@ -108,7 +111,10 @@ const createClustersGroup = (member: ReleaseGroupMember, waves: NonNullable<RunI
  * Creates the group of several Deployments in one cluster that share a pull request comment. Rows are sorted by name,
  * so that all jobs render the same text regardless of the order of their `services` lists.
  */
-const createServicesGroup = ({ cluster, ...member }: ReleaseGroupMember, services: readonly string[]): ReleaseGroup => {
+const createMultiServiceReleaseGroup = (
+  { cluster, ...member }: ReleaseGroupMember,
+  services: readonly string[],
+): ReleaseGroup => {
   const listedMembers = services.map((name): ReleaseGroupMember => {
     const [namespace = '', deployment = ''] = name.split('/');
     return { namespace, deployment, cluster };
@@ -134,7 +140,7 @@ const createServicesGroup = ({ cluster, ...member }: ReleaseGroupMember, service
       );
       const rows = [...members]
         .toSorted(([a], [b]) => (a < b ? -1 : 1))
-        .map(([, target]) => buildRowFromStatuses(statuses, target, formatMemberName(target), null));
+        .map(([, target]) => buildReportRowFromCommitStatuses(statuses, target, formatMemberName(target), null));
       const report = { namespaces, cluster, commit, rows };
       return { rows, comment: renderServicesComment(report), line: inlineTextToPlain(buildServicesHeadline(report)) };
     },
@@ -154,6 +160,6 @@ export const createReleaseGroup = (
   member: ReleaseGroupMember,
   { clusters, services }: ReleaseGroupLists,
 ): ReleaseGroup | null => {
-  if (clusters !== undefined) return createClustersGroup(member, clusters);
-  return services === undefined ? null : createServicesGroup(member, services);
+  if (clusters !== undefined) return createMultiClusterReleaseGroup(member, clusters);
+  return services === undefined ? null : createMultiServiceReleaseGroup(member, services);
 };

@@ -25,7 +25,7 @@ import { type RunContext, resolvePullRequestHead } from '../context.ts';
 import { createCoalescingWriter } from '../latest-only.ts';
 import { findRunContextForReport, type ReportTarget, resolveReportTarget } from '../report-target.ts';
 import {
-  appendStatusToUrl,
+  appendReleaseStatusToRunUrl,
   buildCommitStatusName,
   type CommitRef,
   type CommitStatus,
@@ -106,7 +106,10 @@ interface GroupMembership {
  * Finds the group of clusters or services with which a release shares a pull request comment, or returns null. The
  * `clusters` and `services` lists come from the saved rollout, or from this run's inputs if there is no rollout.
  */
-const findGroupMembership = (subject: ReportSubject, options: CombinedReporterOptions): GroupMembership | null => {
+const findReleaseGroupMembership = (
+  subject: ReportSubject,
+  options: CombinedReporterOptions,
+): GroupMembership | null => {
   const { namespace, deployment, cluster } = resolveReportTarget(subject, options.target);
   if (namespace === null || deployment === '' || cluster === undefined) return null;
   const member = { namespace, deployment, cluster };
@@ -133,7 +136,7 @@ interface RowWriter {
  * Creates the reporter for this cluster's or service's row in the shared comment. It also sets the combined commit
  * status, which shows the worst row.
  */
-export const createCombinedReporter = (options: CombinedReporterOptions): CombinedReporter => {
+export const createReleaseGroupReporter = (options: CombinedReporterOptions): CombinedReporter => {
   const rows = new Map<string, RowWriter>();
   let url: string | null = null;
   const onCommentWritten = (commentUrl: string | null): void => {
@@ -141,7 +144,7 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
   };
   const updateRow = (subject: ReportSubject, writeOwnComment: RowUpdate['writeOwnComment']): void => {
     const [membership, place] = [
-      findGroupMembership(subject, options),
+      findReleaseGroupMembership(subject, options),
       findRunContextForReport(subject, options.context),
     ];
     if (membership === null || place === null) return;
@@ -151,7 +154,7 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
     const turns =
       previousRow?.writer ??
       createThrottledWriter(
-        createRowWriter({ ...options, onCommented: onCommentWritten }, place, group),
+        createSharedCommentRowWriter({ ...options, onCommented: onCommentWritten }, place, group),
         UPDATE_INTERVAL_PER_JOB_MS * group.parallel,
       );
     rows.set(key, { writer: turns, standing });
@@ -176,11 +179,11 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
     },
     url: () => url,
     unlessShared: (reporter) =>
-      withoutSharedReports((subject) => findGroupMembership(subject, options) !== null, reporter),
+      withoutReleaseGroupReports((subject) => findReleaseGroupMembership(subject, options) !== null, reporter),
   };
 };
 
-const withoutSharedReports = (isShared: (subject: ReportSubject) => boolean, reporter: Reporter): Reporter => ({
+const withoutReleaseGroupReports = (isShared: (subject: ReportSubject) => boolean, reporter: Reporter): Reporter => ({
   ...reporter,
   report: async (rollout, journal) =>
     isShared(toReportSubject(rollout)) ? undefined : reporter.report(rollout, journal),
@@ -272,7 +275,7 @@ const STALE_REPORT_WARNING =
  * Creates the function that updates one cluster's or service's commit status, and its row in the shared pull request
  * comment.
  */
-const createRowWriter = (
+const createSharedCommentRowWriter = (
   options: WriterOptions,
   place: RunContext,
   group: ReleaseGroup,
@@ -291,7 +294,7 @@ const createRowWriter = (
     const commit = { owner: repository.owner, repo: repository.name, sha };
     const comment: GroupReportTarget['writeComment'] = (text) =>
       write(context, withDocsLinks(text, context.actionUrl), isLast);
-    const publishResult = await publishRowAndCombinedReport(
+    const publishResult = await publishCommitStatusAndSharedComment(
       { client, commit, group, writeComment: comment },
       statusUpdate,
     );
@@ -333,7 +336,7 @@ const postCommitStatus = async (
     description: toCommitStatusDescription(statusUpdate.line),
     ...(statusUpdate.runUrl === null
       ? {}
-      : { target_url: appendStatusToUrl(statusUpdate.runUrl, statusUpdate.standing) }),
+      : { target_url: appendReleaseStatusToRunUrl(statusUpdate.runUrl, statusUpdate.standing) }),
   });
   return response.ok ? ok(parseCommitStatus(response.value)) : response;
 };
@@ -342,7 +345,7 @@ const postCommitStatus = async (
  * Builds the commit status that summarises all clusters or services. It has the state of the worst release among them,
  * and links to that release's workflow run.
  */
-const buildCombinedStatus = (
+const buildOverallCommitStatus = (
   { context }: ReleaseGroup,
   { rows, line }: CombinedReport,
   runUrl: string | null,
@@ -351,7 +354,7 @@ const buildCombinedStatus = (
   return { context, standing, line, runUrl: rows.find((row) => row.standing === standing)?.runUrl ?? runUrl };
 };
 
-const isStatusUpToDate = (status: CommitStatus | undefined, { standing, line }: StatusUpdate): boolean =>
+const isCommitStatusUpToDate = (status: CommitStatus | undefined, { standing, line }: StatusUpdate): boolean =>
   status?.standing === standing && status.text === withoutDeploymentPrefix(line);
 
 /**
@@ -368,7 +371,7 @@ const MAX_RENDER_ROUNDS = 10;
  * therefore stores its row in its own commit status, and renders the comment from all statuses. It then reads the
  * statuses again and repeats if they changed, so the last writer shows the newest rows.
  */
-const publishRowAndCombinedReport = async (
+const publishCommitStatusAndSharedComment = async (
   target: GroupReportTarget,
   statusUpdate: StatusUpdate,
 ): GitHubResult<boolean> => {
@@ -390,8 +393,8 @@ const publishRowAndCombinedReport = async (
     const report = group.render(commit.sha, statuses);
     const text = report.comment;
     if (text === lastRenderedText) return ok(true);
-    const combinedStatus = buildCombinedStatus(group, report, statusUpdate.runUrl);
-    const hasStatusChanged = !isStatusUpToDate(findLatestCommitStatus(statuses, group.context), combinedStatus);
+    const combinedStatus = buildOverallCommitStatus(group, report, statusUpdate.runUrl);
+    const hasStatusChanged = !isCommitStatusUpToDate(findLatestCommitStatus(statuses, group.context), combinedStatus);
     const [postResult] = await Promise.all([
       hasStatusChanged ? postCommitStatus(target, combinedStatus) : null,
       target.writeComment(text),

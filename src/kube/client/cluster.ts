@@ -16,7 +16,7 @@ import {
   type WriteRequest,
 } from '../objects/objects.ts';
 import { runAccessReviews } from './access-reviews.ts';
-import { collectCallResults, discoverServedVersions, fetchServedKinds } from './discovery.ts';
+import { awaitAllApiCalls, discoverServedVersions, fetchServedKinds } from './discovery.ts';
 import {
   buildCreatePath,
   buildListPath,
@@ -26,10 +26,10 @@ import {
   buildServiceProxyPath,
 } from './paths.ts';
 import { createPodRequester } from './pod-request.ts';
-import { parseKubeStatus, type RequestJson, toCallProblem, toJsonCallResult } from './responses.ts';
-import { type ApiSender, type ClusterOptions, createApiSender } from './sender.ts';
+import { parseApiJsonResponse, parseKubeStatus, type RequestJson, toApiCallError } from './responses.ts';
+import { type ApiSender, type ClusterOptions, createApiRequestSender } from './sender.ts';
 import type { ApiCall } from './transport.ts';
-import { buildGetCall } from './transport.ts';
+import { buildApiGetRequest } from './transport.ts';
 import { watchObjects } from './watch.ts';
 
 // Implements the `Cluster` interface with HTTP requests to the Kubernetes API server.
@@ -56,14 +56,14 @@ export interface ConnectedCluster extends Cluster {
  * instead of rejecting.
  */
 export const createClusterClient = (options: ClusterOptions): Result<ConnectedCluster, KubeconfigProblem> => {
-  const senderResult = createApiSender(options);
+  const senderResult = createApiRequestSender(options);
   if (!senderResult.ok) return senderResult;
   const sender = senderResult.value;
   const requestJson: RequestJson = (call, signal) => sendJsonRequest(sender, call, signal);
   return ok({
     defaultNamespace: sender.session().loaded.namespace,
     server: sender.session().loaded.server,
-    chosenBy: describeClusterSource(sender.session().loaded),
+    chosenBy: describeApiServerAndKubeconfig(sender.session().loaded),
     context: sender.session().loaded.context,
     warnings: sender.session().loaded.warnings,
     exportKubeconfig: () => {
@@ -71,7 +71,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
       return (reloadResult.ok ? reloadResult.value : sender.session().loaded).exportContext();
     },
     read: async (ref, signal) => {
-      const call = buildGetCall(buildObjectPath(ref), buildAcceptHeader(ref));
+      const call = buildApiGetRequest(buildObjectPath(ref), buildAcceptHeader(ref));
       const result = await requestJson(call, signal);
       if (result.kind !== 'ok') return result;
       return { kind: 'ok', value: stripToNameIfRequested(toKubeObject(result.value, ref), ref) };
@@ -79,17 +79,21 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
     list: (ref, signal) => listAllObjects(requestJson, ref, signal),
     watch: (ref, signal) => watchObjects(sender.session(), options, ref, signal),
     send: async (request, { dryRun, signal }) => {
-      const call = buildWriteCall(request, dryRun);
+      const call = buildApiWriteRequest(request, dryRun);
       return toKubeObjectResult(await requestJson(call, signal), request.ref);
     },
     proxy: (service, path, signal, headers = []) =>
-      fetchThroughApiProxy(sender, { ...buildGetCall(buildServiceProxyPath(service, path), '*/*'), headers }, signal),
+      fetchThroughApiProxy(
+        sender,
+        { ...buildApiGetRequest(buildServiceProxyPath(service, path), '*/*'), headers },
+        signal,
+      ),
     podProxy: async (pod, path, signal) => {
       const proxyPath = buildPodProxyPath(pod, path);
       if (proxyPath === null)
         return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
       const call: ApiCall = {
-        ...buildGetCall(proxyPath, PROMETHEUS_TEXT_ACCEPT),
+        ...buildApiGetRequest(proxyPath, PROMETHEUS_TEXT_ACCEPT),
         isSingleAttempt: true,
         maxResponseBytes: MAX_POD_RESPONSE_BYTES,
       };
@@ -99,7 +103,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
     can: (questions, signal) => runAccessReviews(requestJson, questions, signal),
     discover: (types, signal) => discoverServedVersions(requestJson, types, signal),
     listKinds: async (apiVersions, signal) => {
-      const kindsResult = await collectCallResults(
+      const kindsResult = await awaitAllApiCalls(
         apiVersions.map((version) => fetchServedKinds(requestJson, version, signal)),
       );
       return kindsResult.kind === 'ok' ? { kind: 'ok', value: kindsResult.value.flat() } : kindsResult;
@@ -113,18 +117,18 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
         limitBytes: MAX_LOG_BYTES,
         ...sinceOptions,
       };
-      return fetchResponseText(sender, buildGetCall(buildPodLogPath(pod, query), '*/*'), signal);
+      return fetchResponseText(sender, buildApiGetRequest(buildPodLogPath(pod, query), '*/*'), signal);
     },
     credentialsExpireAt: () => sender.session().expiresAt,
   });
 };
 
-const describeClusterSource = ({ server, context, origin }: LoadedKubeconfig): string =>
+const describeApiServerAndKubeconfig = ({ server, context, origin }: LoadedKubeconfig): string =>
   `cluster ${server}, from ${origin}${quoteNameIfPrintable(context) === '' ? '' : ` (context${quoteNameIfPrintable(context)})`}`;
 
 const sendJsonRequest = async (sender: ApiSender, call: ApiCall, signal: AbortSignal): ReturnType<RequestJson> => {
   const outcome = await sender.send(call, signal);
-  if (outcome.kind === 'answer') return toJsonCallResult(call, outcome.answer, sender.session().redact);
+  if (outcome.kind === 'answer') return parseApiJsonResponse(call, outcome.answer, sender.session().redact);
   const { transient, ...problem } = outcome;
   return { ...problem, ...(!transient && { isLasting: true }) };
 };
@@ -187,7 +191,7 @@ const fetchAllListPages = async (
   let token: string | null = null;
   do {
     const page: CallResult<Readonly<Record<string, unknown>>> = await requestJson(
-      buildGetCall(buildListPath(ref, { limit: PAGE_SIZE, continue: token }), buildAcceptHeader(ref)),
+      buildApiGetRequest(buildListPath(ref, { limit: PAGE_SIZE, continue: token }), buildAcceptHeader(ref)),
       signal,
     );
     if (page.kind !== 'ok') return page;
@@ -201,7 +205,7 @@ const fetchAllListPages = async (
 
 const readContinueToken = (metadata: unknown): string | null => asString(asRecord(metadata)['continue']) || null;
 
-const buildWriteCall = (request: WriteRequest, dryRun: boolean): ApiCall => {
+const buildApiWriteRequest = (request: WriteRequest, dryRun: boolean): ApiCall => {
   const mediaTypes = { contentType: request.contentType, accept: 'application/json' };
   const query = {
     fieldManager: request.manager ?? FIELD_MANAGER,
@@ -250,7 +254,7 @@ const fetchThroughApiProxy = async (
     return { kind: 'unreachable', message: outcome.message, ...(outcome.isTooLarge && { isTooLarge: true }) };
   const { answer } = outcome;
   const isFromApiServer = answer.status === 401 || parseKubeStatus(answer.body) !== null;
-  return isFromApiServer ? toCallProblem(call, answer, sender.session().redact) : { kind: 'ok', value: answer };
+  return isFromApiServer ? toApiCallError(call, answer, sender.session().redact) : { kind: 'ok', value: answer };
 };
 
 const fetchResponseText = async (
@@ -263,5 +267,5 @@ const fetchResponseText = async (
   const { answer } = outcome;
   return answer.status === 200
     ? { kind: 'ok', value: answer.body }
-    : toCallProblem(call, answer, sender.session().redact);
+    : toApiCallError(call, answer, sender.session().redact);
 };

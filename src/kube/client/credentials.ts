@@ -189,7 +189,7 @@ const capturePluginOutput = (exec: ExecPlugin, env: NodeJS.ProcessEnv): Promise<
     plugin.on('error', () =>
       reject(
         new CredentialError(
-          `${describeCredentialPlugin(exec)} cannot be started${formatRedactedDetail(exec.installHint) || formatInstallHint(exec)}`,
+          `${describeCredentialPlugin(exec)} cannot be started${formatRedactedPluginMessage(exec.installHint) || formatInstallHint(exec)}`,
         ),
       ),
     );
@@ -202,7 +202,7 @@ const capturePluginOutput = (exec: ExecPlugin, env: NodeJS.ProcessEnv): Promise<
       else
         reject(
           new CredentialError(
-            `${describeCredentialPlugin(exec)} failed (${exitReason}${interactiveHint})${formatRedactedDetail(getLastLine(stderrTail))}`,
+            `${describeCredentialPlugin(exec)} failed (${exitReason}${interactiveHint})${formatRedactedPluginMessage(getLastLine(stderrTail))}`,
           ),
         );
     };
@@ -251,7 +251,7 @@ const getLastLine = (text: string): string => text.trim().split('\n').at(-1) ?? 
  * because they link to install instructions.
  */
 const URL_OR_TOKEN = /(https:\/\/[a-z./-]+)(?![\w+=./-])|[\w+/=.-]{32,}/g;
-const formatRedactedDetail = (text: string): string => {
+const formatRedactedPluginMessage = (text: string): string => {
   const line = text.replaceAll(/\s+/g, ' ').trim();
   return line === '' ? '' : `: ${line.replaceAll(URL_OR_TOKEN, (_, url?: string) => url ?? '***').slice(0, 200)}`;
 };

@@ -7,7 +7,7 @@ import type { ResourceKind } from '../objects/objects.ts';
 import { getApiGroup } from '../objects/objects.ts';
 import { buildGroupDiscoveryPath, buildVersionDiscoveryPath } from './paths.ts';
 import type { RequestJson } from './responses.ts';
-import { buildGetCall } from './transport.ts';
+import { buildApiGetRequest } from './transport.ts';
 
 /** This path returns an APIGroupList, which has every API group and its versions, but not their resources. */
 const API_GROUP_LIST_PATH = '/apis';
@@ -28,7 +28,7 @@ export const discoverServedVersions = async (
   const groups = [...new Set(types.map(({ apiVersion }) => parseApiGroup(apiVersion)))];
   const versionsResult = await fetchGroupVersions(requestJson, groups, signal);
   if (versionsResult.kind !== 'ok') return versionsResult;
-  const kinds = await collectCallResults(
+  const kinds = await awaitAllApiCalls(
     versionsResult.value.map((version) => fetchServedKinds(requestJson, version, signal)),
   );
   if (kinds.kind !== 'ok') return kinds;
@@ -42,7 +42,7 @@ export const discoverServedVersions = async (
 };
 
 /** Waits for all API calls, and returns either all their values or the first error. */
-export const collectCallResults = async <Value>(
+export const awaitAllApiCalls = async <Value>(
   calls: readonly Promise<CallResult<Value>>[],
 ): Promise<CallResult<readonly Value[]>> => {
   const values: Value[] = [];
@@ -64,14 +64,14 @@ const fetchGroupVersions = async (
 ): Promise<CallResult<readonly string[]>> => {
   const namedGroups = groups.filter((group) => group !== '');
   const fetchDiscoveryDocument = async (path: string): Promise<CallResult<UnknownRecord>> => {
-    const result = await requestJson(buildGetCall(path), signal);
+    const result = await requestJson(buildApiGetRequest(path), signal);
     return result.kind === 'missing' ? { kind: 'ok', value: {} } : result;
   };
   const coreDocument = groups.includes('')
     ? fetchDiscoveryDocument(buildGroupDiscoveryPath(''))
     : Promise.resolve<CallResult<UnknownRecord>>({ kind: 'ok', value: {} });
   const groupPaths = namedGroups.length > 1 ? [API_GROUP_LIST_PATH] : namedGroups.map(buildGroupDiscoveryPath);
-  const documents = await collectCallResults([coreDocument, ...groupPaths.map(fetchDiscoveryDocument)]);
+  const documents = await awaitAllApiCalls([coreDocument, ...groupPaths.map(fetchDiscoveryDocument)]);
   if (documents.kind !== 'ok') return documents;
   const [core = {}, ...others] = documents.value;
   const groupDocuments = others.flatMap((document) => [document, ...asRecordArray(document['groups'])]);
@@ -100,7 +100,7 @@ export const fetchServedKinds = async (
   version: string,
   signal: AbortSignal,
 ): Promise<CallResult<readonly ServedKind[]>> => {
-  const result = await requestJson(buildGetCall(buildVersionDiscoveryPath(version)), signal);
+  const result = await requestJson(buildApiGetRequest(buildVersionDiscoveryPath(version)), signal);
   if (result.kind === 'missing') return { kind: 'ok', value: [] };
   if (result.kind !== 'ok') return result;
   const kinds = asRecordArray(result.value['resources'])

@@ -4,7 +4,7 @@ import type { Cluster } from '../../ports/cluster.ts';
 import { getErrorMessage } from '../../util/format.ts';
 import { parseRetryAfter } from '../../util/retry-after.ts';
 import { buildPodProxyPath } from './paths.ts';
-import { parseKubeStatus, toCallProblem } from './responses.ts';
+import { parseKubeStatus, toApiCallError } from './responses.ts';
 import type { ApiSender, ClusterOptions } from './sender.ts';
 import type { ApiCall } from './transport.ts';
 import { isConnectionReset, openApiResponseStream } from './transport.ts';
@@ -59,7 +59,7 @@ export const createPodRequester =
         return { kind: 'ok', value: null };
       if (apiServerStatus === null) return { kind: 'ok', value: { status, bytes: responseBody.bytes } };
       const retryDelayMs = parseRetryAfter(response.headers['retry-after'] ?? null, Date.now());
-      return toCallProblem(call, { status, body: responseBody.start, retryAfterMs: retryDelayMs }, redact);
+      return toApiCallError(call, { status, body: responseBody.start, retryAfterMs: retryDelayMs }, redact);
     } catch (error) {
       // A connection reset counts as a failure of the pod. The API server buffers a response with Content-Length for
       // 200ms, and closes the connection if the pod disconnects meanwhile. Source: k8s.io/apimachinery v0.36.1,

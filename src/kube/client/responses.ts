@@ -43,7 +43,7 @@ export const parseKubeStatus = (body: string): StatusBody | null => {
  * A server-side apply conflict names the other field manager only in the message of each cause (apimachinery,
  * pkg/util/managedfields/internal/conflict.go).
  */
-const buildConflictProblem = (message: string, status: StatusBody | null): CallProblem => {
+const buildApiConflictError = (message: string, status: StatusBody | null): CallProblem => {
   const fields: FieldConflict[] = [];
   for (const cause of status?.causes ?? []) {
     const manager = /^conflict with "((?:[^"\\]|\\.)*)"/.exec(cause.message)?.[1];
@@ -53,7 +53,7 @@ const buildConflictProblem = (message: string, status: StatusBody | null): CallP
 };
 
 /** Converts an API server's error response to a `CallProblem`. `redact` removes credentials from the message. */
-export const toCallProblem = (call: ApiCall, response: ApiResponse, redact: (text: string) => string): CallProblem => {
+export const toApiCallError = (call: ApiCall, response: ApiResponse, redact: (text: string) => string): CallProblem => {
   const status = parseKubeStatus(response.body);
   const serverMessage = redact(status?.message ?? '');
   const message = serverMessage === '' ? `the API server returned HTTP ${response.status}` : serverMessage;
@@ -68,7 +68,7 @@ export const toCallProblem = (call: ApiCall, response: ApiResponse, redact: (tex
     case 409:
     case 410:
     case 412:
-      return buildConflictProblem(message, status);
+      return buildApiConflictError(message, status);
     case 422:
       return isFailedPatchTest(call, status)
         ? { kind: 'conflict', message: 'the object changed after the update was planned' }
@@ -111,12 +111,12 @@ const classifyOtherHttpError = (response: ApiResponse, message: string, status: 
 export type RequestJson = (call: ApiCall, signal: AbortSignal) => Promise<CallResult<UnknownRecord>>;
 
 /** Returns the JSON body of a successful API response, and otherwise the error. */
-export const toJsonCallResult = (
+export const parseApiJsonResponse = (
   call: ApiCall,
   response: ApiResponse,
   redact: (text: string) => string,
 ): CallResult<UnknownRecord> => {
-  if (response.status < 200 || response.status >= 300) return toCallProblem(call, response, redact);
+  if (response.status < 200 || response.status >= 300) return toApiCallError(call, response, redact);
   const value = parseJson(response.body);
   return isRecord(value)
     ? { kind: 'ok', value }

@@ -70,7 +70,7 @@ export interface ApiSender {
   send(call: ApiCall, signal: AbortSignal): Promise<SendOutcome>;
 }
 
-export const createApiSender = (options: ClusterOptions): Result<ApiSender, KubeconfigProblem> => {
+export const createApiRequestSender = (options: ClusterOptions): Result<ApiSender, KubeconfigProblem> => {
   const initialSession = createApiSession(options, options.isInteractive);
   if (!initialSession.ok) return initialSession;
   let session = initialSession.value;

@@ -34,7 +34,7 @@ export interface ApiCall {
   readonly headers?: readonly (readonly [name: string, value: string])[];
 }
 
-export const buildGetCall = (path: string, accept = 'application/json'): ApiCall => ({
+export const buildApiGetRequest = (path: string, accept = 'application/json'): ApiCall => ({
   method: 'GET',
   path,
   contentType: null,

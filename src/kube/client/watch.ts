@@ -6,7 +6,7 @@ import { parseJson } from '../../util/shape.ts';
 import type { KubeObject, ListRef } from '../objects/objects.ts';
 import { buildListPath } from './paths.ts';
 import type { ApiSession, ClusterOptions } from './sender.ts';
-import { buildGetCall, openApiResponseStream } from './transport.ts';
+import { buildApiGetRequest, openApiResponseStream } from './transport.ts';
 
 /** The API server ends a watch after this long. A load balancer that cuts idle connections may end it earlier. */
 const WATCH_TIMEOUT_SECONDS = 240;
@@ -25,7 +25,7 @@ export async function* watchObjects(
   options.onRequest?.('api');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout((WATCH_TIMEOUT_SECONDS + 30) * 1000)]);
   try {
-    const response = await openApiResponseStream(session.loaded, buildGetCall(path), options.userAgent, deadline);
+    const response = await openApiResponseStream(session.loaded, buildApiGetRequest(path), options.userAgent, deadline);
     if (response.statusCode !== 200) {
       response.destroy();
       return;

@@ -44,7 +44,7 @@ export const selectKubeconfigContext = (
   document: KubeconfigDocument,
   requestedName: string | null,
 ): Result<ChosenContext, KubeconfigProblem> => {
-  const name = requestedName ?? document.currentContext ?? (hasOnlyUnnamedEntries(document) ? '' : null);
+  const name = requestedName ?? document.currentContext ?? (hasUnnamedClusterAndNoContext(document) ? '' : null);
   const contextNames = formatContextNames(document);
   if ((name === null && !document.contexts.some(isCompleteContextEntry)) || isTruncatedInClusterEntry(document))
     return createKubeconfigError('kubeconfig-no-context', NO_CONTEXT_MESSAGE);
@@ -54,7 +54,8 @@ export const selectKubeconfigContext = (
       `The kubeconfig has no current context. Set the \`context\` input to one of: ${contextNames}`,
     );
   }
-  const entry = name === '' && hasOnlyUnnamedEntries(document) ? {} : findEntryByName(document.contexts, name);
+  const entry =
+    name === '' && hasUnnamedClusterAndNoContext(document) ? {} : findKubeconfigEntryByName(document.contexts, name);
   if (entry === undefined) {
     const contextDescription =
       requestedName === null
@@ -73,18 +74,18 @@ export const selectKubeconfigContext = (
     cluster: asKubeconfigString(context['cluster']),
     user: asKubeconfigString(context['user']),
   };
-  const cluster = findEntryByName(document.clusters, referencedNames.cluster);
-  const user = findEntryByName(document.users, referencedNames.user);
+  const cluster = findKubeconfigEntryByName(document.clusters, referencedNames.cluster);
+  const user = findKubeconfigEntryByName(document.users, referencedNames.user);
   const where = `context${quoteNameIfPrintable(name)}`;
-  if (cluster === undefined) return createUndefinedEntryError(where, 'cluster', referencedNames.cluster);
+  if (cluster === undefined) return createUndefinedClusterOrUserError(where, 'cluster', referencedNames.cluster);
   if (user === undefined && referencedNames.user !== '')
-    return createUndefinedEntryError(where, 'user', referencedNames.user);
+    return createUndefinedClusterOrUserError(where, 'user', referencedNames.user);
   const server = parseServerUrl(asKubeconfigFields(cluster['cluster']), where);
   if (!server.ok) return server;
 
   const warnings = [
-    ...checkDuplicateEntryName(document.clusters, cluster, 'cluster'),
-    ...checkDuplicateEntryName(document.users, user, 'user'),
+    ...checkDuplicateClusterOrUserName(document.clusters, cluster, 'cluster'),
+    ...checkDuplicateClusterOrUserName(document.users, user, 'user'),
   ];
   if (user === undefined && document.users.length > 0) {
     const message = `The kubeconfig's ${where} has no user, so no credentials are sent`;
@@ -105,7 +106,7 @@ export const selectKubeconfigContext = (
  * kubeconfigs, because kubeadm and k3s give every cluster the same names:
  * https://github.com/kubernetes/kubectl/issues/795
  */
-const checkDuplicateEntryName = (
+const checkDuplicateClusterOrUserName = (
   list: readonly KubeconfigFields[],
   usedEntry: KubeconfigFields | undefined,
   entryType: string,
@@ -125,8 +126,8 @@ const checkDuplicateEntryName = (
  * True for a kubeconfig with an unnamed cluster and no context, as azure/k8s-set-context wrote before v3. client-go
  * v0.36.3 finds the cluster and user by the empty name (tools/clientcmd/client_config.go, `getCluster`).
  */
-const hasOnlyUnnamedEntries = ({ clusters, contexts }: KubeconfigDocument): boolean =>
-  contexts.length === 0 && findEntryByName(clusters, '') !== undefined;
+const hasUnnamedClusterAndNoContext = ({ clusters, contexts }: KubeconfigDocument): boolean =>
+  contexts.length === 0 && findKubeconfigEntryByName(clusters, '') !== undefined;
 
 /**
  * Returns the name of the kubeconfig's only context, or null if there are several contexts or clusters. The only
@@ -138,7 +139,7 @@ export const findSoleContextName = ({ clusters, contexts }: KubeconfigDocument):
   return isCompleteContextEntry(firstContext) ? asKubeconfigString(firstContext['name']) : null;
 };
 
-const findEntryByName = (list: readonly KubeconfigFields[], name: string): KubeconfigFields | undefined =>
+const findKubeconfigEntryByName = (list: readonly KubeconfigFields[], name: string): KubeconfigFields | undefined =>
   list.find((entry) => asKubeconfigString(entry['name']) === name);
 
 /** In a truncated kubeconfig, the last context may lack its name or its cluster. */
@@ -146,7 +147,11 @@ const isCompleteContextEntry = (entry: KubeconfigFields): boolean =>
   asKubeconfigString(entry['name']) !== '' &&
   asKubeconfigString(asKubeconfigFields(entry['context'])['cluster']) !== '';
 
-const createUndefinedEntryError = (where: string, entryType: string, name: string): Result<never, KubeconfigProblem> =>
+const createUndefinedClusterOrUserError = (
+  where: string,
+  entryType: string,
+  name: string,
+): Result<never, KubeconfigProblem> =>
   createKubeconfigError(
     'kubeconfig-incomplete',
     `The kubeconfig's ${where} refers to ${entryType}${quoteNameIfPrintable(name)}, which is not defined`,

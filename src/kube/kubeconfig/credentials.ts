@@ -68,12 +68,12 @@ const listSecretsInEnvVariable = (entry: unknown): readonly string[] => {
   if (typeof entry !== 'object' || entry === null || !('value' in entry)) return [];
   const [name, value] = ['name' in entry ? String(entry.name) : '', String(entry.value ?? '')];
   if (FILE_VARIABLE.test(name) && LIKELY_FILE_PATH.test(value)) return [];
-  const isHarmless = HARMLESS_VARIABLE.test(name) || HARMLESS_VALUE.test(value) || isHarmlessAddress(name, value);
+  const isHarmless = HARMLESS_VARIABLE.test(name) || HARMLESS_VALUE.test(value) || isNonSecretUrlOrProxy(name, value);
   return SECRET_VARIABLE.test(name) || !isHarmless ? listPrintableSecretForms(value) : [];
 };
 
 /** A proxy address or URL is not masked as a whole. Any password in it is masked separately by `listUrlCredentials`. */
-const isHarmlessAddress = (name: string, value: string): boolean =>
+const isNonSecretUrlOrProxy = (name: string, value: string): boolean =>
   (/PROXY$/i.test(name) || /^https?:\/\/[^?#]*$/i.test(value)) &&
   (!value.includes('@') || listUrlCredentials(value).length > 0);
 

@@ -68,10 +68,10 @@ export const readKubeconfigDocument = (
   }
   return ok({
     clusters: asKubeconfigEntries(root['clusters']).map((entry) =>
-      updateEntrySection(entry, 'cluster', createClusterPathResolver(directory)),
+      updateKubeconfigEntry(entry, 'cluster', createClusterPathResolver(directory)),
     ),
     users: asKubeconfigEntries(root['users']).map((entry) =>
-      updateEntrySection(entry, 'user', createUserPathResolver(directory)),
+      updateKubeconfigEntry(entry, 'user', createUserPathResolver(directory)),
     ),
     contexts: asKubeconfigEntries(root['contexts']),
     currentContext: asKubeconfigString(root['current-context']) || null,
@@ -116,7 +116,7 @@ export const mergeKubeconfigDocuments = (documents: readonly KubeconfigDocument[
 export const isEmptyKubeconfig = (document: KubeconfigDocument): boolean =>
   document.clusters.length + document.users.length + document.contexts.length === 0 && document.currentContext === null;
 
-const updateEntrySection = (
+const updateKubeconfigEntry = (
   entry: KubeconfigFields,
   sectionKey: string,
   change: (section: KubeconfigFields) => KubeconfigFields,

@@ -58,9 +58,10 @@ const NOT_FOUND_MESSAGE =
  */
 export const findKubeconfig = (sources: KubeconfigSources): KubeconfigResult => {
   const kubeconfigVariable = (sources.environment['KUBECONFIG'] ?? '').trim();
-  if (sources.kubeconfig !== null) return readKubeconfigFromValue(sources.kubeconfig, 'the kubeconfig input', sources);
+  if (sources.kubeconfig !== null)
+    return readKubeconfigFromPathOrContent(sources.kubeconfig, 'the kubeconfig input', sources);
   if (kubeconfigVariable.replaceAll(delimiter, '') !== '')
-    return readKubeconfigFromValue(kubeconfigVariable, '$KUBECONFIG', sources);
+    return readKubeconfigFromPathOrContent(kubeconfigVariable, '$KUBECONFIG', sources);
   const homeKubeconfig = readHomeKubeconfig(sources.environment);
   if (homeKubeconfig !== null && !homeKubeconfig.ok) return homeKubeconfig;
   const hasContext =
@@ -92,11 +93,15 @@ const SHELL_VARIABLE = /^\$(?:\{(\w+)\}|(\w+))$/;
  * Reads the kubeconfig from a value that is either its content or a list of paths. Errors never quote the value, even
  * if it looks like a path, because it may be a secret.
  */
-const readKubeconfigFromValue = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
+const readKubeconfigFromPathOrContent = (
+  input: string,
+  origin: string,
+  sources: KubeconfigSources,
+): KubeconfigResult => {
   const [, bracedName, name = bracedName] = SHELL_VARIABLE.exec(input.trim()) ?? [];
   if (name !== undefined) {
     const value = sources.environment[name];
-    if (value) return readKubeconfigFromValue(value, `$${name}`, { ...sources, environment: {} });
+    if (value) return readKubeconfigFromPathOrContent(value, `$${name}`, { ...sources, environment: {} });
     return createKubeconfigError(
       'kubeconfig-missing',
       `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``,
@@ -109,7 +114,7 @@ const readKubeconfigFromValue = (input: string, origin: string, sources: Kubecon
     return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${origin}: ${text.why}. ${STORE_SECRET_ADVICE}`);
   if (text.kind === 'path') return readKubeconfigFromPaths(text.path, origin, sources);
   const document = readKubeconfigDocument(text.text, null, origin);
-  return document.ok ? requireAnyCluster(document.value, origin) : document;
+  return document.ok ? requireClusterInKubeconfig(document.value, origin) : document;
 };
 
 /**
@@ -126,7 +131,7 @@ const parsePathPerLine = (input: string, environment: ProcessEnvironment): reado
     : null;
 };
 
-const requireAnyCluster = (document: KubeconfigDocument, origin: string): KubeconfigResult => {
+const requireClusterInKubeconfig = (document: KubeconfigDocument, origin: string): KubeconfigResult => {
   if (document.clusters.length > 0) return ok({ document, origin });
   const why = isEmptyKubeconfig(document)
     ? '. If it is empty, check that an earlier step wrote it and that its secret is set. Workflows from forks get no secrets'
@@ -152,7 +157,7 @@ const readKubeconfigFromPaths = (input: string, origin: string, sources: Kubecon
     if (!document.ok) return document;
     documents.push(document.value);
   }
-  if (documents.length > 0) return requireAnyCluster(mergeKubeconfigDocuments(documents), origin);
+  if (documents.length > 0) return requireClusterInKubeconfig(mergeKubeconfigDocuments(documents), origin);
   const pathCountText = paths.length === 1 ? 'a path' : `${paths.length} paths`;
   const message = `Kubeconfig file not found. The value of ${origin} (${input.length} characters) was treated as ${pathCountText}`;
   if (/^(?:\$?\{*\s*secrets\.\w+\s*\}*|[A-Z][A-Z0-9_]*)$/.test(input))

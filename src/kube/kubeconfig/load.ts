@@ -112,8 +112,8 @@ const buildLoadedKubeconfig = (
   const proxy = asKubeconfigString(cluster['proxy-url']) || options.findProxy(context.server);
   const config = new KubeConfig();
   const document = {
-    clusters: [{ name: 'cluster', cluster: buildClientClusterEntry(cluster, server, proxy) }],
-    users: [{ name: 'user', user: buildClientUserEntry(user, renewable !== null) }],
+    clusters: [{ name: 'cluster', cluster: buildClusterEntryForKubeClient(cluster, server, proxy) }],
+    users: [{ name: 'user', user: buildUserEntryForKubeClient(user, renewable !== null) }],
     contexts: [{ name: 'context', context: { cluster: 'cluster', user: 'user' } }],
     'current-context': 'context',
   };
@@ -143,12 +143,12 @@ const hasOnlyPassword = (user: KubeconfigFields): boolean =>
   Boolean(user['password']) &&
   !['token', 'auth-provider', 'client-certificate', 'client-certificate-data'].some((key) => user[key]);
 
-const buildClientClusterEntry = (
+const buildClusterEntryForKubeClient = (
   cluster: KubeconfigFields,
   server: string,
   proxy: string | null,
 ): KubeconfigFields => ({
-  ...withoutPathsOverriddenByData(cluster, ['certificate-authority']),
+  ...withoutPathsOverriddenByInlineData(cluster, ['certificate-authority']),
   server,
   ...(proxy === null ? {} : { 'proxy-url': proxy }),
   // @kubernetes/client-node rejects plain HTTP without `insecure-skip-tls-verify`. `parseServerUrl` has already checked
@@ -169,11 +169,11 @@ const readOidcIdToken = (user: KubeconfigFields): string => {
   return name === 'oidc' ? asKubeconfigString(asKubeconfigFields(config)['id-token']).trim() : '';
 };
 
-const buildClientUserEntry = (user: KubeconfigFields, hasOwnCredential: boolean): KubeconfigFields => {
+const buildUserEntryForKubeClient = (user: KubeconfigFields, hasOwnCredential: boolean): KubeconfigFields => {
   const idToken = readOidcIdToken(user);
   const handledKeys = ['as', 'exec', 'tokenFile', 'token'];
   if (idToken !== '') handledKeys.push('auth-provider');
-  const userFields = withoutPathsOverriddenByData(user, ['client-certificate', 'client-key']);
+  const userFields = withoutPathsOverriddenByInlineData(user, ['client-certificate', 'client-key']);
   const keptFields = Object.fromEntries(Object.entries(userFields).filter(([key]) => !handledKeys.includes(key)));
   return {
     ...keptFields,
@@ -187,7 +187,7 @@ const buildClientUserEntry = (user: KubeconfigFields, hasOwnCredential: boolean)
  * A `-data` field overrides the corresponding file path in client-go v0.36.3 (tools/clientcmd/api/v1/types.go).
  * @kubernetes/client-node prefers the file, so the path is removed.
  */
-const withoutPathsOverriddenByData = (entry: KubeconfigFields, names: readonly string[]): KubeconfigFields =>
+const withoutPathsOverriddenByInlineData = (entry: KubeconfigFields, names: readonly string[]): KubeconfigFields =>
   Object.fromEntries(
     Object.entries(entry).filter(([key]) => !names.includes(key) || !asKubeconfigString(entry[`${key}-data`])),
   );

@@ -8,13 +8,13 @@ import type { DocumentPath } from './lists.ts';
 import { RefusalError, type RefusalKind } from './refusal.ts';
 import { type DocumentText, splitManifestDocuments } from './split.ts';
 import { parseDocumentToNodes } from './syntax.ts';
-import { explainConflictOrTemplate } from './syntax-errors.ts';
+import { explainMergeConflictOrTemplate } from './syntax-errors.ts';
 import { type AliasBudget, convertDocumentToJson, type DuplicateKey } from './values.ts';
 
 export const MAX_MANIFEST_MIB = 64;
 export const MAX_MANIFEST_BYTES = MAX_MANIFEST_MIB * 1024 * 1024;
 /**
- * The most bytes that YAML aliases may add to a document in `readSingleDocument`. It equals the size of the largest
+ * The most bytes that YAML aliases may add to a document in `readSingleManifestDocument`. It equals the size of the largest
  * request that the API server accepts.
  */
 const MAX_ALIAS_BYTES_PER_DOCUMENT = 3 * 1024 * 1024;
@@ -67,7 +67,7 @@ export type Conversions = ReadonlyMap<string, string>;
  */
 export type FindConversions = (text: string) => Conversions | undefined;
 
-const createOffsetLocator = ({ text, line }: DocumentText): ((offset: number) => Location) => {
+const createOffsetToLineConverter = ({ text, line }: DocumentText): ((offset: number) => Location) => {
   let lineStarts: readonly number[] | undefined;
   return (offset) => {
     lineStarts ??= [0, ...Array.from(text.slice(0, -1).matchAll(/\n/g), ({ index }) => index + 1)];
@@ -105,7 +105,8 @@ const readManifestDocument = (
   const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
   // If the document was parsed from kubectl's or Helm's JSON conversion, its offsets do not match the user's file.
   // Every position then maps to the start of the document.
-  const locateOffset = json === undefined ? createOffsetLocator(source) : () => ({ line: source.line, column: 1 });
+  const locateOffset =
+    json === undefined ? createOffsetToLineConverter(source) : () => ({ line: source.line, column: 1 });
   try {
     const parsed = parseDocumentToNodes(parsedText);
     const { value, duplicateKeys } = convertDocumentToJson(parsed, parsedText.format, budget, mayRound);
@@ -117,7 +118,7 @@ const readManifestDocument = (
     });
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
-    const cause = error.kind === 'invalid' ? explainConflictOrTemplate(parsedText.text, error.offset) : null;
+    const cause = error.kind === 'invalid' ? explainMergeConflictOrTemplate(parsedText.text, error.offset) : null;
     return problem({ source, kind: error.kind, message: cause ?? error.message, ...locateOffset(error.offset) });
   }
 };
@@ -135,14 +136,14 @@ export function* readManifestDocuments(
 }
 
 /** Parses one document, for callers that split the file themselves to skip documents they do not need. */
-export const readSingleDocument = (source: DocumentText): Result<ManifestDocument, ManifestParseError> =>
+export const readSingleManifestDocument = (source: DocumentText): Result<ManifestDocument, ManifestParseError> =>
   readManifestDocument(source, { remainingBytes: MAX_ALIAS_BYTES_PER_DOCUMENT });
 
 /**
  * Returns the size of a manifest with its YAML aliases expanded. Counting stops once it exceeds `maxBytes`, and invalid
  * documents are skipped.
  */
-export const measureExpandedSize = (text: string, maxBytes: number): number => {
+export const measureSizeWithAliasesExpanded = (text: string, maxBytes: number): number => {
   if (estimateMaxAliasExpansion(text) === 1) return text.length;
   const budget: AliasBudget = { remainingBytes: maxBytes - text.length };
   for (const source of splitManifestDocuments(text))

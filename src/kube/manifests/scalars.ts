@@ -124,5 +124,5 @@ export const formatYamlKeyForJson = (key: ScalarValue): string | null => {
 };
 
 /** True if kubectl would send the integer exactly, but converting it to a JavaScript number would change its digits. */
-export const wouldLoseDigits = (integer: bigint): boolean =>
+export const wouldIntegerLosePrecision = (integer: bigint): boolean =>
   integer <= MAX_INT64 && String(Number(integer)) !== String(integer);

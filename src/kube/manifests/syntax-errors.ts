@@ -57,7 +57,7 @@ export const explainCommonYamlMistake = (code: string, text: string, offset: num
  * Explains a YAML syntax error that comes from merge conflict markers or an unrendered `{{ }}` template, or returns
  * null. The generic advice for syntax errors would be misleading in these cases.
  */
-export const explainConflictOrTemplate = (text: string, offset: number): string | null => {
+export const explainMergeConflictOrTemplate = (text: string, offset: number): string | null => {
   if (hasConflictMarkers(text)) return CONFLICT_MARKERS;
   const line = getLineAtOffset(text, offset);
   if (!line.includes('{{') || !line.includes('}}')) return null;

@@ -50,7 +50,7 @@ const isQuotedScalar = (type: CST.TokenType | null): boolean =>
 
 const getCurrentColumn = ({ text, offset }: ScanState): number => offset - text.lastIndexOf('\n', offset) - 1;
 
-const sendToParser = (scan: ScanState, ...sources: readonly string[]): void => {
+const sendTextToYamlParser = (scan: ScanState, ...sources: readonly string[]): void => {
   for (const source of [...scan.pendingWhitespace.splice(0), ...sources])
     for (const token of scan.parser.next(source)) scan.tokens.push(token);
 };
@@ -77,7 +77,7 @@ const sendBlockScalarToParser = (scan: ScanState): void => {
   rejectUnicodeLineSeparator(scan, text.slice(offset, end));
   scan.blockScalars.set(offset, value);
   queuePendingSpaces(scan, scan.pendingWhitespace.splice(0).join('').length);
-  sendToParser(scan, CST.SCALAR, '~');
+  sendTextToYamlParser(scan, CST.SCALAR, '~');
   queuePendingSpaces(scan, end - offset - 2);
   scan.pendingWhitespace.push('\n');
   scan.offset = end;
@@ -90,7 +90,7 @@ const sendDoubleQuotedToParser = (scan: ScanState, source: string): void => {
       throwSyntaxError(scan, 'an empty line follows a `\\` in a quoted value. Write `\\n` instead');
     return sequence === "\\'" ? "'" : sequence;
   });
-  sendToParser(scan, rewritten);
+  sendTextToYamlParser(scan, rewritten);
   queuePendingSpaces(scan, source.length - rewritten.length);
 };
 
@@ -130,8 +130,8 @@ const sendTokenToParser = (scan: ScanState, source: string, type: CST.TokenType 
   // A comment is replaced with spaces, because kubectl accepts one without a space before it, and YAML 1.2 does not.
   else if (type === 'comment') queuePendingSpaces(scan, source.length);
   else if (type === 'double-quoted-scalar') sendDoubleQuotedToParser(scan, source);
-  else if (type === 'scalar') sendToParser(scan, CST.SCALAR, source);
-  else sendToParser(scan, source);
+  else if (type === 'scalar') sendTextToYamlParser(scan, CST.SCALAR, source);
+  else sendTextToYamlParser(scan, source);
   if (!isWhitespace) scan.followsPlainScalar = type === 'scalar';
   scan.offset += source.length;
 };
@@ -151,8 +151,9 @@ const shouldRestartLexer = (scan: ScanState, source: string, type: CST.TokenType
  * Every new lexer emits a document start, even in the middle of a document, so it is forwarded only if no document is
  * open.
  */
-const sendDocumentStart = (scan: ScanState): void => {
-  if (scan.parser.stack.length === 0 || scan.parser.stack[0]?.type === 'doc-end') sendToParser(scan, CST.DOCUMENT);
+const sendDocumentStartToParser = (scan: ScanState): void => {
+  if (scan.parser.stack.length === 0 || scan.parser.stack[0]?.type === 'doc-end')
+    sendTextToYamlParser(scan, CST.DOCUMENT);
 };
 
 /**
@@ -177,7 +178,7 @@ const feedLexerTokensToParser = (scan: ScanState): void => {
   const start = scan.offset;
   for (const { source, type } of lexFromCurrentOffset(scan)) {
     if (type === 'doc-mode') {
-      sendDocumentStart(scan);
+      sendDocumentStartToParser(scan);
       continue;
     }
     if (scan.offset > start && shouldRestartLexer(scan, source, type)) return;
@@ -213,6 +214,6 @@ export const parseYamlTokens = (text: string): SyntaxTree => {
     followsPlainScalar: false,
   };
   while (scan.offset < text.length) feedLexerTokensToParser(scan);
-  sendToParser(scan);
+  sendTextToYamlParser(scan);
   return { tokens: [...scan.tokens, ...scan.parser.end()], blockScalars: scan.blockScalars };
 };

@@ -10,7 +10,7 @@ import {
   resolveTaggedScalar,
   type ScalarValue,
   STANDARD_TAG_PREFIX,
-  wouldLoseDigits,
+  wouldIntegerLosePrecision,
 } from './scalars.ts';
 import type { DocumentText } from './split.ts';
 import type { ParsedDocument } from './syntax.ts';
@@ -85,13 +85,13 @@ const resolveAliasTarget = (conversion: ConversionState, alias: Alias.Parsed): P
 };
 
 /** Resolves an alias, records an anchor, and enforces the limits on nesting depth and alias expansion. */
-const resolveNodeWithinLimits = (
+const resolveYamlNodeWithinLimits = (
   conversion: ConversionState,
   node: ParsedNode,
   context: NodeContext,
 ): readonly [Exclude<ParsedNode, Alias>, NodeContext] => {
   if (isAlias(node))
-    return resolveNodeWithinLimits(conversion, resolveAliasTarget(conversion, node), {
+    return resolveYamlNodeWithinLimits(conversion, resolveAliasTarget(conversion, node), {
       ...context,
       aliasOffset: context.aliasOffset ?? node.range[0],
     });
@@ -123,7 +123,12 @@ const resolveScalarNode = (conversion: ConversionState, node: Scalar.Parsed): Sc
 
 const convertScalarToJson = (conversion: ConversionState, node: Scalar.Parsed, { key }: NodeContext): Json => {
   const value = resolveScalarNode(conversion, node);
-  if (typeof value === 'bigint' && wouldLoseDigits(value) && !conversion.mayRound && !FLOAT_FIELDS.includes(key))
+  if (
+    typeof value === 'bigint' &&
+    wouldIntegerLosePrecision(value) &&
+    !conversion.mayRound &&
+    !FLOAT_FIELDS.includes(key)
+  )
     throwYamlNodeError(
       'unsupported',
       node,
@@ -168,10 +173,10 @@ const readMergedMaps = (
 ): readonly ReadonlyMap<string, MapEntry>[] => {
   const message = 'the value of `<<` must be a map, or a list of maps';
   if (value === null) return throwYamlNodeError('invalid', key, message);
-  resolveNodeWithinLimits(conversion, key, context);
-  if (isSeq(value)) resolveNodeWithinLimits(conversion, value, context);
+  resolveYamlNodeWithinLimits(conversion, key, context);
+  if (isSeq(value)) resolveYamlNodeWithinLimits(conversion, value, context);
   const maps = (isSeq(value) ? value.items : [value]).map((item) => {
-    const [node, childContext] = resolveNodeWithinLimits(conversion, item, {
+    const [node, childContext] = resolveYamlNodeWithinLimits(conversion, item, {
       ...context,
       depth: context.depth + 1,
       within: 'map',
@@ -186,7 +191,7 @@ const readMapKey = (
   keyNode: ParsedNode,
   context: NodeContext,
 ): { key: string; keyType: string } => {
-  const [node] = resolveNodeWithinLimits(conversion, keyNode, context);
+  const [node] = resolveYamlNodeWithinLimits(conversion, keyNode, context);
   if (!isScalar(node))
     return throwYamlNodeError('invalid', keyNode, 'a map or list is used as a key. Put the value in quotes');
   const value = resolveScalarNode(conversion, node);
@@ -233,7 +238,7 @@ const convertNodeToJson = (
   outerContext: NodeContext,
 ): Json => {
   if (sourceNode === null) return null;
-  const [node, context] = resolveNodeWithinLimits(conversion, sourceNode, outerContext);
+  const [node, context] = resolveYamlNodeWithinLimits(conversion, sourceNode, outerContext);
   if (isScalar(node)) return convertScalarToJson(conversion, node, context);
   if (isMap(node))
     return Object.fromEntries([...readMapEntries(conversion, node, context)].map(([key, { value }]) => [key, value]));

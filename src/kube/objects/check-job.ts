@@ -64,7 +64,7 @@ const fillPlaceholders = (manifest: Json, values: ReadonlyMap<string, string>): 
       value,
   );
 
-const readReusableMetadata = ({
+const readUserLabelsAndAnnotations = ({
   metadata,
 }: UnknownRecord): { readonly labels: UnknownRecord; readonly annotations: UnknownRecord } => {
   const { labels, annotations } = asRecord(metadata);
@@ -89,7 +89,7 @@ const buildJobSpec = (
     activeDeadlineSeconds:
       typeof userDeadline === 'number' ? Math.min(userDeadline, maxDeadlineSeconds) : maxDeadlineSeconds,
     template: {
-      metadata: readReusableMetadata(template),
+      metadata: readUserLabelsAndAnnotations(template),
       spec: { restartPolicy: 'Never', ...asRecord(template['spec']) },
     },
   };
@@ -113,7 +113,7 @@ export const buildCheckJobCreateRequest = (
 ): WriteRequest => {
   const ref = buildCheckJobRef(target, file, step);
   const filledManifest = fillPlaceholders(manifest, new Map(Object.entries(values)));
-  const { labels, annotations } = readReusableMetadata(filledManifest);
+  const { labels, annotations } = readUserLabelsAndAnnotations(filledManifest);
   const owner = {
     apiVersion: CONFIG_MAP.apiVersion,
     kind: CONFIG_MAP.kind,

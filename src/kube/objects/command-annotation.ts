@@ -74,12 +74,12 @@ export const readCommandAnnotation = (object: KubeObject): RolloutCommand | null
     ...command,
     by: sanitizeAnnotationText(by),
     id: sanitizeAnnotationText(id),
-    raw: buildRawCommandKey(text, id),
+    raw: joinCommandTextAndId(text, id),
   };
 };
 
 /** Joins a command's annotation text and its id into a string that identifies this particular request. */
-export const buildRawCommandKey = (text: string, id: string | null | undefined): string =>
+export const joinCommandTextAndId = (text: string, id: string | null | undefined): string =>
   id == null ? text : `${text} ${id.slice(0, MAX_TEXT_LENGTH)}`;
 
 /** Truncates text to one short line without control or formatting characters. Returns null if the result is empty. */

@@ -41,7 +41,7 @@ export const isSameConfigMapOrSecret = (
   other: { readonly kind: string; readonly name: string },
 ): boolean => config.kind === other.kind && config.name === other.name;
 
-export const listConfigNames = (podSpec: UnknownRecord): readonly ConfigName[] => {
+export const listReferencedConfigMapsAndSecrets = (podSpec: UnknownRecord): readonly ConfigName[] => {
   const configs: ConfigName[] = [];
   mapConfigReferenceNames(podSpec, (config) => {
     configs.push(config);

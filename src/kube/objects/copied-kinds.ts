@@ -66,7 +66,7 @@ export const MONITOR_KINDS: readonly CopiedKind[] = [
  * Finds the value of the `copy` input that matches this resource's kind and API group, ignoring the version. Returns
  * null if the resource cannot be copied.
  */
-export const findCopiedKind = (resource: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
+export const findCopyableKind = (resource: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
   COPIED_KINDS.find(
     (copiedKind) =>
       COPIED_RESOURCE_KINDS[copiedKind].kind === resource.kind &&

@@ -31,7 +31,7 @@ export const ANNOTATION_PREFIX = 'canary-rollout.github.io/';
 
 export const computeShortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 10);
 
-export const createFencingGuard = (
+export const createRolloutFencingTokens = (
   namespace: string,
   deployment: string,
   holderToken: string,

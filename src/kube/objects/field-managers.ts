@@ -5,7 +5,7 @@ import type { KubeObject } from './objects.ts';
 export const OWN_FIELD_MANAGER = 'canary-rollout';
 
 /** Distinguishes an object that Canary Rollout wrote from one that another tool created from the same manifest. */
-export const hasOwnFieldManager = ({ metadata: { managedFields = [] } }: KubeObject): boolean =>
+export const hasCanaryRolloutFieldManager = ({ metadata: { managedFields = [] } }: KubeObject): boolean =>
   managedFields.some(({ manager }) => manager === OWN_FIELD_MANAGER);
 
 /** Maps well-known field manager names to the product names of their tools. */

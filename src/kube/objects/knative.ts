@@ -60,8 +60,11 @@ export const readKnativeTraffic = (object: KubeObject): readonly KnativeTrafficE
  * Returns a Knative traffic entry that sends `percent` of the traffic to the named revision. `latestRevision: false` is
  * set explicitly, because the API server adds it to any stored entry that names a revision.
  */
-export const pinEntryToRevision = ({ fields }: KnativeTrafficEntry, revisionName: string, percent: number): Json =>
-  JSON.parse(JSON.stringify({ ...fields, latestRevision: false, revisionName, percent }));
+export const pinTrafficEntryToRevision = (
+  { fields }: KnativeTrafficEntry,
+  revisionName: string,
+  percent: number,
+): Json => JSON.parse(JSON.stringify({ ...fields, latestRevision: false, revisionName, percent }));
 
 export const getKnativeTemplate = (object: KubeObject): UnknownRecord => asRecord(asRecord(object['spec'])['template']);
 
@@ -69,19 +72,19 @@ export const getKnativeTemplate = (object: KubeObject): UnknownRecord => asRecor
  * Serialises a Knative Service's template for comparison. `creationTimestamp` is left out, because some API servers add
  * it with the value null.
  */
-const toComparableTemplate = (template: unknown): string => {
+const serializeKnativeTemplate = (template: unknown): string => {
   const { creationTimestamp: _none, ...metadata } = asRecord(asRecord(template)['metadata']);
   return toCanonicalJson({ ...asRecord(template), metadata });
 };
 
 export const isSameKnativeTemplate = (a: unknown, b: unknown): boolean =>
-  toComparableTemplate(a) === toComparableTemplate(b);
+  serializeKnativeTemplate(a) === serializeKnativeTemplate(b);
 
 /**
  * Finds a condition of a Knative Service or Revision. Returns null if it is missing, or if the controller has not
  * observed the current generation yet.
  */
-export const findUpToDateCondition = (object: KubeObject, type: string): UnknownRecord | null => {
+export const findConditionOfCurrentGeneration = (object: KubeObject, type: string): UnknownRecord | null => {
   const observedGeneration = asCount(asRecord(object['status'])['observedGeneration']) ?? 0;
   return observedGeneration < (object.metadata.generation ?? 0) ? null : findStatusCondition(object['status'], type);
 };

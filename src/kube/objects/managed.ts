@@ -21,7 +21,7 @@ export interface ManagedObjectContent {
  * Builds the request that creates a temporary object for the rollout. The object gets the `managed-by` label, markers
  * that identify the rollout and its current run, and annotations with the run URL and commit.
  */
-export const buildManagedCreateRequest = (
+export const buildTemporaryObjectCreateRequest = (
   ref: ObjectRef,
   content: ManagedObjectContent,
   target: Target,
@@ -83,7 +83,7 @@ export const buildDeleteRequest = (
  * Builds the request that deletes an object created by a router. Returns null if the object is gone, terminating, or
  * not owned by this run.
  */
-export const buildManagedDeleteRequest = (
+export const buildTemporaryObjectDeleteRequest = (
   cache: ObjectCache,
   ref: ObjectRef,
   guard: FencingGuard,

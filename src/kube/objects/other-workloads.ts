@@ -74,7 +74,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
 ];
 
 /** Looks up a workload kind by a name that kubectl accepts, such as `ksvc` or `services.serving.knative.dev`. */
-export const findOtherWorkloadKind = (kindName: string): OtherWorkload | null => {
+export const findNonDeploymentWorkloadKind = (kindName: string): OtherWorkload | null => {
   const lowerCaseName = kindName.toLowerCase();
   const matchesKindName = (workloadKind: OtherWorkload): boolean =>
     [

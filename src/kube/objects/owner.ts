@@ -52,7 +52,7 @@ export const findManagingTool = (object: KubeObject, paths: readonly FieldPath[]
   const trackingOwner = [
     findArgoCdOwner(object, labels, annotations, writingTools.includes('argo-cd')),
     findKustomizationOwner(labels, annotations),
-    findHelmReleaseOwner(labels, annotations),
+    findFluxHelmReleaseOwner(labels, annotations),
     findConfigSyncOwner(labels, annotations),
     findHelmOwner(
       labels,
@@ -68,7 +68,7 @@ export const findManagingTool = (object: KubeObject, paths: readonly FieldPath[]
  * Lists the routes that a GitOps tool or Helm manages. `fields` has the fields that the router writes, keyed by
  * `toCacheKey`.
  */
-export const listRouteOwners = (
+export const listGitOpsOwnersOfRoutes = (
   cache: ObjectCache,
   routes: readonly ObjectRef[],
   fields: Readonly<Record<string, readonly string[]>>,
@@ -130,7 +130,7 @@ const findKustomizationOwner = (labels: MetadataMap, annotations: MetadataMap): 
  * Finds the Flux HelmRelease that manages an object. With drift detection disabled, Flux writes the object only during
  * upgrades, so the tool is reported as the Helm CLI.
  */
-const findHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap): ManagingTool | null => {
+const findFluxHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap): ManagingTool | null => {
   const name = labels['helm.toolkit.fluxcd.io/name'];
   if (name === undefined) return null;
   const tool = isReconcileDisabled('helm-release', labels, annotations) ? 'helm' : 'helm-release';

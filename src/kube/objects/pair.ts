@@ -21,7 +21,7 @@ export const containersRunImages = (
  * True if the Deployment in the `canary-deployment` input still runs its original images instead of the new version.
  * Its pods then do not count as canary pods, even if they get traffic. Always false without that input.
  */
-export const isExistingCanaryUnchanged = (
+export const isExistingCanaryOnOriginalImages = (
   { pair, images }: Pick<Target, 'pair' | 'images'>,
   deployment: KubeObject,
 ): boolean =>

@@ -12,7 +12,7 @@ export interface ConfigReference {
 
 type KeyReference = Omit<ConfigReference, 'keys'> & { readonly key: string | null };
 
-const readRequiredReferences = (
+const readRequiredConfigMapOrSecretKeys = (
   kind: ConfigReference['kind'],
   source: unknown,
   nameField: string,
@@ -25,33 +25,33 @@ const readRequiredReferences = (
   return keys.length === 0 ? [{ kind, name, where, key: null }] : keys.map((key) => ({ kind, name, where, key }));
 };
 
-const listContainerReferences = (container: UnknownRecord): readonly KeyReference[] => {
+const listContainerConfigReferences = (container: UnknownRecord): readonly KeyReference[] => {
   const path = `containers[${asString(container['name']) ?? ''}]`;
   const env = asArray(container['env']).flatMap((entry) => {
     const { name, valueFrom } = asRecord(entry);
     const where = `${path}.env[${asString(name) ?? ''}]`;
     return [
-      ...readRequiredReferences('ConfigMap', asRecord(valueFrom)['configMapKeyRef'], 'name', where),
-      ...readRequiredReferences('Secret', asRecord(valueFrom)['secretKeyRef'], 'name', where),
+      ...readRequiredConfigMapOrSecretKeys('ConfigMap', asRecord(valueFrom)['configMapKeyRef'], 'name', where),
+      ...readRequiredConfigMapOrSecretKeys('Secret', asRecord(valueFrom)['secretKeyRef'], 'name', where),
     ];
   });
   const envFromReferences = asArray(container['envFrom']).flatMap((entry) => [
-    ...readRequiredReferences('ConfigMap', asRecord(entry)['configMapRef'], 'name', `${path}.envFrom`),
-    ...readRequiredReferences('Secret', asRecord(entry)['secretRef'], 'name', `${path}.envFrom`),
+    ...readRequiredConfigMapOrSecretKeys('ConfigMap', asRecord(entry)['configMapRef'], 'name', `${path}.envFrom`),
+    ...readRequiredConfigMapOrSecretKeys('Secret', asRecord(entry)['secretRef'], 'name', `${path}.envFrom`),
   ]);
   return [...env, ...envFromReferences];
 };
 
-const listVolumeReferences = (volume: UnknownRecord): readonly KeyReference[] => {
+const listVolumeConfigReferences = (volume: UnknownRecord): readonly KeyReference[] => {
   const where = `volumes[${asString(volume['name']) ?? ''}]`;
   const sources = asArray(asRecord(volume['projected'])['sources']).map(asRecord);
   return [
-    ...readRequiredReferences('ConfigMap', volume['configMap'], 'name', where),
+    ...readRequiredConfigMapOrSecretKeys('ConfigMap', volume['configMap'], 'name', where),
     // A Secret volume is the only reference that uses `secretName` instead of `name`.
-    ...readRequiredReferences('Secret', volume['secret'], 'secretName', where),
+    ...readRequiredConfigMapOrSecretKeys('Secret', volume['secret'], 'secretName', where),
     ...sources.flatMap((source) => [
-      ...readRequiredReferences('ConfigMap', source['configMap'], 'name', where),
-      ...readRequiredReferences('Secret', source['secret'], 'name', where),
+      ...readRequiredConfigMapOrSecretKeys('ConfigMap', source['configMap'], 'name', where),
+      ...readRequiredConfigMapOrSecretKeys('Secret', source['secret'], 'name', where),
     ]),
   ];
 };
@@ -64,8 +64,8 @@ export const listRequiredConfigReferences = (template: unknown): readonly Config
   const spec = asRecord(asRecord(template)['spec']);
   const containers = ['initContainers', 'containers'].flatMap((list) => asArray(spec[list]).map(asRecord));
   const keyReferences = [
-    ...containers.flatMap(listContainerReferences),
-    ...asArray(spec['volumes']).map(asRecord).flatMap(listVolumeReferences),
+    ...containers.flatMap(listContainerConfigReferences),
+    ...asArray(spec['volumes']).map(asRecord).flatMap(listVolumeConfigReferences),
   ];
   const byObject = new Map<string, ConfigReference>();
   for (const { key, ...reference } of keyReferences) {

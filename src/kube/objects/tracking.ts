@@ -67,14 +67,15 @@ const startsWithAnyPrefix = (key: string, prefixes: readonly string[]): boolean 
   prefixes.some((prefix) => key.startsWith(prefix));
 
 /** True for a label or annotation that is never copied to the canary's objects. */
-export const isKeyExcludedFromCopies = (key: string): boolean =>
+export const isMetadataKeyExcludedFromCanary = (key: string): boolean =>
   startsWithAnyPrefix(key, [...TRACKING_KEY_PREFIXES, ...OBJECT_SPECIFIC_KEY_PREFIXES]);
 
 const omitMatchingKeys = (entries: Labels, shouldOmit: (key: string) => boolean): Labels =>
   Object.fromEntries(Object.entries(entries).filter(([key]) => !shouldOmit(key)));
 
 /** Removes the labels or annotations that belong to a delivery tool or apply only to the original object. */
-export const withoutTrackingMetadata = (entries: Labels): Labels => omitMatchingKeys(entries, isKeyExcludedFromCopies);
+export const withoutTrackingMetadata = (entries: Labels): Labels =>
+  omitMatchingKeys(entries, isMetadataKeyExcludedFromCanary);
 
 /**
  * True unless the object uses Argo CD's annotation tracking, or belongs to Helm or Flux.
@@ -98,7 +99,7 @@ const mayArgoTrackByInstanceLabel = (object: KubeObject): boolean => {
  * Builds the labels for the canary's copy of an object. It keeps the original's labels, so that selectors such as a
  * ServiceMonitor's match it too. Ownership labels of tools such as Argo CD are left out.
  */
-export const buildLabelsForCopy = (object: KubeObject): Labels => ({
+export const buildLabelsForCanaryObject = (object: KubeObject): Labels => ({
   ...omitMatchingKeys(
     withoutTrackingMetadata(object.metadata.labels ?? {}),
     (key) => key === MANAGED_BY_LABEL || (key === INSTANCE_LABEL && mayArgoTrackByInstanceLabel(object)),
@@ -113,7 +114,7 @@ export const buildLabelsForCopy = (object: KubeObject): Labels => ({
  */
 const isStatusAnnotation = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
 
-export const buildAnnotationsForCopy = (object: KubeObject): Labels =>
+export const buildAnnotationsForCanaryObject = (object: KubeObject): Labels =>
   omitMatchingKeys(withoutTrackingMetadata(object.metadata.annotations ?? {}), isStatusAnnotation);
 
 /**

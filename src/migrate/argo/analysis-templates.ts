@@ -19,10 +19,10 @@ import { ANALYSIS_TEMPLATE_KIND, CLUSTER_ANALYSIS_TEMPLATE_KIND, findReferencedS
 import { buildMissingReferenceRow, type MigrationContext } from '../release.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   type FieldMappings,
 } from '../row.ts';
@@ -39,12 +39,12 @@ export interface ArgoMetric {
 }
 
 const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
-  ['args', buildConvertedRow, 'Substituted into the metrics.'],
-  ['dryRun', buildConvertedRow, '`dry-run`'],
-  ['startingStep', buildChangedRow, 'Metrics are analysed from the first step.'],
+  ['args', buildConvertedFieldRow, 'Substituted into the metrics.'],
+  ['dryRun', buildConvertedFieldRow, '`dry-run`'],
+  ['startingStep', buildChangedBehaviourRow, 'Metrics are analysed from the first step.'],
   [
     'measurementRetention analysisRunMetadata',
-    buildUnsupportedRow,
+    buildUnsupportedFieldRow,
     'There is no AnalysisRun. Measurements appear in the report.',
   ],
 ];
@@ -133,7 +133,7 @@ export const collectAnalysisMetrics = (
         rows.push(buildMissingReferenceRow(reference, kind.kind, name));
         continue;
       }
-      rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedRow, '`metrics`']]));
+      rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedFieldRow, '`metrics`']]));
       // The outer loop also visits the added template, because it may refer to further templates.
       if (!holders.some(({ source }) => source === template)) holders.push(getSpecField(template));
     }

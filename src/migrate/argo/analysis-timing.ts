@@ -16,11 +16,11 @@ import {
 import type { MigrationContext } from '../release.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
+  buildChangedBehaviourRow,
   buildManualStepRow,
   type ConfigValues,
   type ConversionRow,
-  markRowAsRemark,
+  markConversionRowAsRemark,
 } from '../row.ts';
 import { ONE_MINUTE_MS } from '../steps.ts';
 import { type ArgoMetric, collectAnalysisMetrics, readMetricSetting } from './analysis-templates.ts';
@@ -45,7 +45,7 @@ const isBackgroundAnalysis = (analysis: SourceField): boolean =>
   getFieldKey(analysis) === 'analysis' && !analysis.path.includes('steps');
 
 /** True if Argo Rollouts starts this analysis only after the canary has already served traffic at an earlier weight. */
-export const startsAfterFirstWeight = (analysis: SourceField): boolean => {
+export const doesAnalysisStartAfterFirstWeight = (analysis: SourceField): boolean => {
   if (getFieldKey(analysis) !== 'analysis') return false;
   const index = isBackgroundAnalysis(analysis)
     ? (readFieldNumber(analysis, 'startingStep') ?? 0)
@@ -62,10 +62,12 @@ export const startsAfterFirstWeight = (analysis: SourceField): boolean => {
   return new Set(weights.filter((weight) => weight !== null)).size > 1;
 };
 
-export const buildLateAnalysisRows = (analysis: SourceField): readonly ConversionRow[] => {
+export const buildDelayedAnalysisWarnings = (analysis: SourceField): readonly ConversionRow[] => {
   const text =
     'Argo applied these thresholds only from a later step. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set `ignore-first`, or add `dry-run: true` to the metric.';
-  return startsAfterFirstWeight(analysis) ? [markRowAsRemark(buildManualStepRow(analysis, text))] : [];
+  return doesAnalysisStartAfterFirstWeight(analysis)
+    ? [markConversionRowAsRemark(buildManualStepRow(analysis, text))]
+    : [];
 };
 
 const HOUR_MS = 60 * ONE_MINUTE_MS;
@@ -106,4 +108,6 @@ export const buildMetricTimingConfig = (argoMetric: ArgoMetric): ConfigValues =>
 };
 
 export const buildFailureLimitRows = (argoMetric: ArgoMetric): readonly ConversionRow[] =>
-  applyFieldMappings(argoMetric.metric, [['failureLimit', buildChangedRow, convertFailureLimit(argoMetric).note]]);
+  applyFieldMappings(argoMetric.metric, [
+    ['failureLimit', buildChangedBehaviourRow, convertFailureLimit(argoMetric).note],
+  ]);

@@ -13,9 +13,9 @@ import {
 } from '../read/field.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
-  buildUnsupportedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   mapFieldToConfig,
 } from '../row.ts';
@@ -53,14 +53,19 @@ const convertCanaryScaleSettings = (canary: SourceField): readonly ConversionRow
   const config = replicas > 0 ? { [key]: replicas } : {};
   const convertScaleStep = (scale: SourceField): ConversionRow => {
     if (computeCanaryScaleReplicas(scale) === null) {
-      if (isFieldSet(getSubfield(scale, 'matchTrafficWeight'))) return buildConvertedRow(scale, SCALED_BY_WEIGHT_NOTE);
-      return buildUnsupportedRow(scale, SCALED_BY_WEIGHT_NOTE);
+      if (isFieldSet(getSubfield(scale, 'matchTrafficWeight')))
+        return buildConvertedFieldRow(scale, SCALED_BY_WEIGHT_NOTE);
+      return buildUnsupportedFieldRow(scale, SCALED_BY_WEIGHT_NOTE);
     }
     if (isFixed && isFieldSet(getSubfield(scale, 'replicas'))) return mapFieldToConfig(scale, config);
-    return buildChangedRow(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
+    return buildChangedBehaviourRow(
+      scale,
+      `Converted to \`${key}: ${replicas}\`, which applies to every step.`,
+      config,
+    );
   };
   const rows = scales.map(convertScaleStep);
-  if (readFieldNumber(minPods) !== null) rows.push(buildConvertedRow(minPods, `\`${key}\``, config));
+  if (readFieldNumber(minPods) !== null) rows.push(buildConvertedFieldRow(minPods, `\`${key}\``, config));
   return rows;
 };
 
@@ -80,20 +85,20 @@ const convertAbortScaleDownDelay = (delay: SourceField): readonly ConversionRow[
   if (delayMs === null) return [];
   if (delayMs > 0 && delayMs < MIN_HOLD_MS)
     return [
-      buildChangedRow(
+      buildChangedBehaviourRow(
         delay,
         'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.',
       ),
     ];
   const hold = formatDurationInput(Math.min(MAX_HOLD_MS, delayMs || MAX_HOLD_MS));
   const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a scheduled \`sweep\` after ${hold}. A manual abort deletes it at once.`;
-  return [buildChangedRow(delay, text, { 'on-failure': 'hold', hold })];
+  return [buildChangedBehaviourRow(delay, text, { 'on-failure': 'hold', hold })];
 };
 
 const convertPreviewReplicaCount = (count: SourceField): readonly ConversionRow[] => {
   const replicas = readFieldNumber(count);
   if (replicas === null) return [];
-  if (replicas <= 0) return [buildUnsupportedRow(count, 'At least one pod runs before the switch.')];
+  if (replicas <= 0) return [buildUnsupportedFieldRow(count, 'At least one pod runs before the switch.')];
   return [mapFieldToConfig(count, { 'canary-replicas': replicas })];
 };
 
@@ -106,10 +111,12 @@ export const convertArgoCanaryPodSettings = (strategy: SourceField): readonly Co
   const unusedNote = 'Argo Rollouts also needs `trafficRouting` for this.';
   return [
     ...listFieldItems(getSubfield(strategy, 'steps')).flatMap((step) =>
-      applyFieldMappings(step, [['setCanaryScale', buildUnsupportedRow, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`]]),
+      applyFieldMappings(step, [
+        ['setCanaryScale', buildUnsupportedFieldRow, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`],
+      ]),
     ),
     ...applyFieldMappings(strategy, [
-      ['minPodsPerReplicaSet abortScaleDownDelaySeconds', buildConvertedRow, `Not needed. ${unusedNote}`],
+      ['minPodsPerReplicaSet abortScaleDownDelaySeconds', buildConvertedFieldRow, `Not needed. ${unusedNote}`],
     ]),
   ];
 };

@@ -12,18 +12,18 @@ import {
 } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import {
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
-  markRowAsRemark,
+  markConversionRowAsRemark,
 } from '../row.ts';
 import {
   APPROVAL_BEFORE_JOB_NOTE,
   APPROVAL_STEP_NOTE,
   type ConvertedStep,
-  convertHeaderMatchToCohort,
+  convertHeaderMatcherToMatchInput,
   convertStepsToConfigRows,
   findStepWeightProblem,
   SINGLE_COHORT_NOTE,
@@ -69,31 +69,31 @@ const groupStepsByWeight = (
 
 const convertPauseStep = (pause: SourceField, isFirst: boolean, isKept: boolean): readonly ConversionRow[] => {
   if (isIndefinitePause(pause)) {
-    if (isKept) return [markRowAsRemark(buildChangedRow(pause, APPROVAL_STEP_NOTE))];
+    if (isKept) return [markConversionRowAsRemark(buildChangedBehaviourRow(pause, APPROVAL_STEP_NOTE))];
     const advice = isFirst
       ? APPROVAL_BEFORE_JOB_NOTE
       : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
-    return [markRowAsRemark(buildManualStepRow(pause, advice))];
+    return [markConversionRowAsRemark(buildManualStepRow(pause, advice))];
   }
   const duration = getSubfield(pause, 'duration');
   if (readFieldDuration(duration) === null) return [];
-  if (isKept) return [buildConvertedRow(duration, '`interval`')];
-  return [buildUnsupportedRow(duration, 'The weight that this pause applied to has no step.')];
+  if (isKept) return [buildConvertedFieldRow(duration, '`interval`')];
+  return [buildUnsupportedFieldRow(duration, 'The weight that this pause applied to has no step.')];
 };
 
 const convertHeaderRouteStep = (part: SourceField): ConversionRow => {
   const [match, ...otherMatches] = listFieldItems(getSubfield(part, 'match'));
-  if (match === undefined) return buildChangedRow(part, 'A preview lasts until the rollout ends.');
+  if (match === undefined) return buildChangedBehaviourRow(part, 'A preview lasts until the rollout ends.');
   const preview =
     otherMatches.length > 0
       ? null
-      : convertHeaderMatchToCohort(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
+      : convertHeaderMatcherToMatchInput(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
   if (preview === null) return buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
   const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
-  return buildChangedRow(part, text, { preview });
+  return buildChangedBehaviourRow(part, text, { preview });
 };
 
-const convertAuxiliaryStep = (part: SourceField): readonly ConversionRow[] => {
+const convertStepOtherThanWeightOrPause = (part: SourceField): readonly ConversionRow[] => {
   if (!isFieldSet(part))
     return [
       buildManualStepRow(
@@ -103,10 +103,14 @@ const convertAuxiliaryStep = (part: SourceField): readonly ConversionRow[] => {
     ];
   switch (getFieldKey(part)) {
     case 'analysis':
-      return [markRowAsRemark(buildChangedRow(part, 'Its metrics are analysed in every step, not only this one.'))];
+      return [
+        markConversionRowAsRemark(
+          buildChangedBehaviourRow(part, 'Its metrics are analysed in every step, not only this one.'),
+        ),
+      ];
     case 'experiment':
       return [
-        buildUnsupportedRow(
+        buildUnsupportedFieldRow(
           part,
           'Experiments and their analyses are not converted. Every step compares the canary with stable instead.',
         ),
@@ -134,7 +138,7 @@ const convertAuxiliaryStep = (part: SourceField): readonly ConversionRow[] => {
 
 export const convertArgoCanarySteps = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
   const parts = listFieldItems(getSubfield(canary, 'steps')).flatMap(listChildFields);
-  const rows = parts.flatMap(convertAuxiliaryStep);
+  const rows = parts.flatMap(convertStepOtherThanWeightOrPause);
   const stages = groupStepsByWeight(
     parts,
     readFieldNumber(canary, 'trafficRouting', 'maxTrafficWeight') || 100,
@@ -160,8 +164,9 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
       if (previousStep !== undefined) steps.push({ ...previousStep, approval: true });
     }
     if (field !== null && isSkipped && weight < 100)
-      rows.push(buildChangedRow(field, 'Not converted, because no pause or analysis holds this weight.'));
-    if (field !== null && !isSkipped && weightProblem !== null) rows.push(buildUnsupportedRow(field, weightProblem));
+      rows.push(buildChangedBehaviourRow(field, 'Not converted, because no pause or analysis holds this weight.'));
+    if (field !== null && !isSkipped && weightProblem !== null)
+      rows.push(buildUnsupportedFieldRow(field, weightProblem));
     rows.push(
       ...holds
         .filter((hold) => getFieldKey(hold) === 'pause')
@@ -171,7 +176,7 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
   const weights = parts.filter((part) => getFieldKey(part) === 'setWeight' && readFieldNumber(part) !== null);
   return [
     ...rows,
-    ...weights.map((part) => buildConvertedRow(part, 'The weights.')),
+    ...weights.map((part) => buildConvertedFieldRow(part, 'The weights.')),
     ...convertStepsToConfigRows(getSubfield(canary, 'steps'), steps),
   ];
 };

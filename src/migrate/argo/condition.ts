@@ -22,7 +22,7 @@ const NEGATED_OPERATORS: Readonly<Record<string, string>> = {
 };
 
 /** Removes whitespace, type conversions and `default()` calls from a condition. */
-const normalizeCondition = (condition: string): string =>
+const normalizeArgoMetricCondition = (condition: string): string =>
   condition
     .replace(/\s(or|and)\s/g, (_, word: string) => (word === 'or' ? '||' : '&&'))
     .replace(/\s+/g, '')
@@ -76,7 +76,7 @@ const parseSeriesQuantifier = (condition: string, isFailureCondition: boolean): 
 
 /** Parses a success or failure condition into the range in which a measurement succeeds. */
 export const parseArgoCondition = (condition: string, isFailureCondition: boolean): Result<MetricCondition, string> => {
-  const text = normalizeCondition(condition);
+  const text = normalizeArgoMetricCondition(condition);
   const terms = text.split(/\|\||&&/);
   const comparisons = terms
     .filter((term) => !NO_DATA_GUARD_PATTERN.test(term))

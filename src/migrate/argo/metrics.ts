@@ -10,7 +10,7 @@ import {
   type MetricConversion,
   type MetricConversionContext,
   type ThresholdMetric,
-  withFallbackPreset,
+  withFallbackMetricsPreset,
 } from '../metrics/threshold-metric.ts';
 import { convertVendorMetric, explainUnsupportedProvider } from '../metrics/vendors.ts';
 import {
@@ -23,41 +23,41 @@ import {
 } from '../read/field.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   type FieldMappings,
 } from '../row.ts';
 import { type ArgoMetric, collectAnalysisMetrics, readMetricSetting } from './analysis-templates.ts';
 import {
+  buildDelayedAnalysisWarnings,
   buildFailureLimitRows,
-  buildLateAnalysisRows,
   buildMetricTimingConfig,
-  startsAfterFirstWeight,
+  doesAnalysisStartAfterFirstWeight,
 } from './analysis-timing.ts';
 import { type MetricCondition, parseArgoCondition } from './condition.ts';
 import { convertArgoWebMetric } from './web-metric.ts';
 
 // The metric fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const METRIC_FIELD_MAPPINGS: FieldMappings = [
-  ['name', buildConvertedRow, '`metrics`'],
-  ['interval', buildConvertedRow, '`every` for a `query`. Counters are read continuously.'],
-  ['count', buildChangedRow, 'The metric is measured for the whole rollout, not a fixed number of times.'],
+  ['name', buildConvertedFieldRow, '`metrics`'],
+  ['interval', buildConvertedFieldRow, '`every` for a `query`. Counters are read continuously.'],
+  ['count', buildChangedBehaviourRow, 'The metric is measured for the whole rollout, not a fixed number of times.'],
   [
     'initialDelay',
-    buildChangedRow,
+    buildChangedBehaviourRow,
     "The metric is analysed from the canary's first requests. Set `ignore-first` if pods need to warm up.",
   ],
   [
     'consecutiveErrorLimit',
-    buildChangedRow,
+    buildChangedBehaviourRow,
     'Provider errors hold the step, and trigger a rollback after `no-data-timeout` (default 5m).',
   ],
   [
     'inconclusiveLimit consecutiveSuccessLimit',
-    buildUnsupportedRow,
+    buildUnsupportedFieldRow,
     'A measurement either passes or fails, and a step ends after its interval.',
   ],
 ];
@@ -66,7 +66,7 @@ const METRIC_FIELD_MAPPINGS: FieldMappings = [
  * If both conditions are set, `successCondition` takes precedence, because Argo Rollouts continues automatically only
  * after a success.
  */
-const getPrimaryConditionField = (metric: SourceField): SourceField =>
+const getSuccessOrFailureConditionField = (metric: SourceField): SourceField =>
   getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
 
 const mergeMetricConditions = ({ metric, substituteArguments }: ArgoMetric): Result<MetricCondition, string> => {
@@ -93,19 +93,22 @@ const mergeMetricConditions = ({ metric, substituteArguments }: ArgoMetric): Res
 };
 
 const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCondition): readonly ConversionRow[] => {
-  const field = getPrimaryConditionField(metric);
+  const field = getSuccessOrFailureConditionField(metric);
   const rows: ConversionRow[] = [];
   if (isGuarded) {
     rows.push(
-      buildChangedRow(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'),
+      buildChangedBehaviourRow(
+        field,
+        'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.',
+      ),
     );
   } else {
-    rows.push(buildConvertedRow(field, 'The threshold.'));
+    rows.push(buildConvertedFieldRow(field, 'The threshold.'));
   }
   if (getFieldKey(field) === 'successCondition') {
     const bothConditionsNote =
       'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
-    rows.push(...applyFieldMappings(metric, [['failureCondition', buildChangedRow, bothConditionsNote]]));
+    rows.push(...applyFieldMappings(metric, [['failureCondition', buildChangedBehaviourRow, bothConditionsNote]]));
   }
   return rows;
 };
@@ -135,8 +138,8 @@ const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMe
   }
   rows.push(
     ...applyFieldMappings(provider, [
-      ['timeout', buildUnsupportedRow, 'The request timeout is not configurable.'],
-      ['rangeQuery', buildChangedRow, 'The action polls instant queries instead of running a range query.'],
+      ['timeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
+      ['rangeQuery', buildChangedBehaviourRow, 'The action polls instant queries instead of running a range query.'],
     ]),
     ...convertSkipTlsVerification(getSubfield(provider, 'insecure')),
   );
@@ -144,9 +147,9 @@ const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMe
 };
 
 const VENDOR_FIELD_MAPPINGS: FieldMappings = [
-  ['query queries formula apiVersion address profile secretRef', buildConvertedRow, '`store`'],
-  ['interval aggregator', buildChangedRow, 'There is one measurement per minute.'],
-  ['timeout requestTimeout', buildUnsupportedRow, 'The request timeout is not configurable.'],
+  ['query queries formula apiVersion address profile secretRef', buildConvertedFieldRow, '`store`'],
+  ['interval aggregator', buildChangedBehaviourRow, 'There is one measurement per minute.'],
+  ['timeout requestTimeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
 ];
 
 /**
@@ -189,7 +192,7 @@ const convertMetricByProvider = (
     query: query.value,
     timingConfig: buildMetricTimingConfig(argoMetric),
     isDryRun,
-    appliesAfterFirstWeight: startsAfterFirstWeight(argoMetric.analysis),
+    appliesAfterFirstWeight: doesAnalysisStartAfterFirstWeight(argoMetric.analysis),
   };
   const conditionRows = buildMetricConditionRows(metric, condition.value);
   if (type === 'prometheus') {
@@ -203,7 +206,7 @@ const convertMetricByProvider = (
   return ok([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS), ...conditionRows]);
 };
 
-const buildRowsForArgoMetric = (
+const convertAnalysisTemplateMetric = (
   argoMetric: ArgoMetric,
   conversionContext: MetricConversionContext,
 ): readonly ConversionRow[] => {
@@ -239,11 +242,13 @@ export const convertArgoAnalyses = (
   const rows: ConversionRow[] = [];
   for (const analysis of analyses) {
     const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
-    const metricRows = collected.metrics.flatMap((argoMetric) => buildRowsForArgoMetric(argoMetric, conversionContext));
+    const metricRows = collected.metrics.flatMap((argoMetric) =>
+      convertAnalysisTemplateMetric(argoMetric, conversionContext),
+    );
     rows.push(...collected.rows, ...metricRows);
     const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
-    if (hasLimits) rows.push(...buildLateAnalysisRows(analysis));
+    if (hasLimits) rows.push(...buildDelayedAnalysisWarnings(analysis));
   }
   const [first] = [...analyses, ...experiments];
-  return first === undefined ? rows : withFallbackPreset(first, rows);
+  return first === undefined ? rows : withFallbackMetricsPreset(first, rows);
 };

@@ -29,15 +29,15 @@ import {
 } from '../release.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   type FieldMappings,
   mapDurationToConfig,
   mapFieldToConfig,
-  markRowAsRemark,
+  markConversionRowAsRemark,
 } from '../row.ts';
 import { APPROVAL_STEP_NOTE, buildSelectorSwitchRows, ONE_MINUTE_MS } from '../steps.ts';
 import { computeAnalysisDuration } from './analysis-timing.ts';
@@ -51,11 +51,11 @@ const MOVE_TO_DEPLOYMENT_NOTE = 'Move this to the Deployment that replaces the R
 // The Rollout's fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 const SPEC_FIELD_MAPPINGS: FieldMappings = [
   ['replicas selector template minReadySeconds revisionHistoryLimit', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
-  ['workloadRef.scaleDown', buildConvertedRow, 'Not needed, because the Deployment runs the pods.'],
-  ['progressDeadlineAbort', buildChangedRow, 'Pods that are not ready in time always trigger a rollback.'],
-  ['paused', buildChangedRow, 'Use `command: pause` to pause a running rollout.'],
-  ['restartAt', buildUnsupportedRow, 'Use `kubectl rollout restart`.'],
-  ['analysis', buildUnsupportedRow, 'There is no AnalysisRun. Measurements appear in the report.'],
+  ['workloadRef.scaleDown', buildConvertedFieldRow, 'Not needed, because the Deployment runs the pods.'],
+  ['progressDeadlineAbort', buildChangedBehaviourRow, 'Pods that are not ready in time always trigger a rollback.'],
+  ['paused', buildChangedBehaviourRow, 'Use `command: pause` to pause a running rollout.'],
+  ['restartAt', buildUnsupportedFieldRow, 'Use `kubectl rollout restart`.'],
+  ['analysis', buildUnsupportedFieldRow, 'There is no AnalysisRun. Measurements appear in the report.'],
   [
     'strategy.type strategy.rollingUpdate',
     buildManualStepRow,
@@ -65,14 +65,14 @@ const SPEC_FIELD_MAPPINGS: FieldMappings = [
 
 const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
   ['maxSurge maxUnavailable', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
-  ['antiAffinity', buildUnsupportedRow, 'No anti-affinity is added between canary and stable.'],
+  ['antiAffinity', buildUnsupportedFieldRow, 'No anti-affinity is added between canary and stable.'],
   [
     'canaryMetadata stableMetadata previewMetadata activeMetadata',
-    buildUnsupportedRow,
+    buildUnsupportedFieldRow,
     'Role-specific pod labels and annotations are not supported. Select by `{{pods}}` in queries.',
   ],
-  ['scaleDownDelayRevisionLimit', buildConvertedRow, 'Not needed, because older versions keep no pods.'],
-  ['replicaProgressThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
+  ['scaleDownDelayRevisionLimit', buildConvertedFieldRow, 'Not needed, because older versions keep no pods.'],
+  ['replicaProgressThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
   ['pingPong', buildManualStepRow, 'Stable has a single Service. Point the route at it, and set `service`.'],
   [
     'canaryService',
@@ -98,9 +98,9 @@ const convertCanaryStrategy = (canary: SourceField, context: MigrationContext): 
   if (isFieldTrue(dynamicStableScale)) {
     const text =
       'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
-    rows.push(buildChangedRow(dynamicStableScale, text, { 'promote-at': 'last-step' }));
+    rows.push(buildChangedBehaviourRow(dynamicStableScale, text, { 'promote-at': 'last-step' }));
   } else if (isFieldSet(dynamicStableScale)) {
-    rows.push(buildConvertedRow(dynamicStableScale, 'Disabled.'));
+    rows.push(buildConvertedFieldRow(dynamicStableScale, 'Disabled.'));
   }
   return rows;
 };
@@ -129,24 +129,26 @@ const convertBlueGreenStrategy = (blueGreen: SourceField, context: MigrationCont
   const rows: ConversionRow[] = [];
   if (isFieldSet(activeService)) rows.push(mapFieldToConfig(activeService, { service: readFieldText(activeService) }));
   rows.push(...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated));
-  if (isGated) rows.push(buildChangedRow(autoPromotion, APPROVAL_STEP_NOTE));
-  else if (isFieldSet(autoPromotion)) rows.push(buildConvertedRow(autoPromotion, 'The steps.'));
+  if (isGated) rows.push(buildChangedBehaviourRow(autoPromotion, APPROVAL_STEP_NOTE));
+  else if (isFieldSet(autoPromotion)) rows.push(buildConvertedFieldRow(autoPromotion, 'The steps.'));
   rows.push(
-    ...applyFieldMappings(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedRow, 'The steps.']]),
+    ...applyFieldMappings(blueGreen, [
+      ['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedFieldRow, 'The steps.'],
+    ]),
   );
   const prePromotionAnalysis = getSubfield(blueGreen, 'prePromotionAnalysis');
   if (isFieldSet(prePromotionAnalysis)) {
-    rows.push(markRowAsRemark(buildManualStepRow(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
+    rows.push(markConversionRowAsRemark(buildManualStepRow(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
   }
   return rows;
 };
 
 const convertRollbackWindow = (window: SourceField): readonly ConversionRow[] => {
   if (!isFieldSet(window)) return [];
-  if (!readFieldNumber(window, 'revisions')) return [buildConvertedRow(window, 'Disabled.')];
+  if (!readFieldNumber(window, 'revisions')) return [buildConvertedFieldRow(window, 'Disabled.')];
   const text =
     'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
-  return [{ ...buildChangedRow(window, text), isFastRollback: true }];
+  return [{ ...buildChangedBehaviourRow(window, text), isFastRollback: true }];
 };
 
 export const getArgoStrategyField = (spec: SourceField): SourceField =>

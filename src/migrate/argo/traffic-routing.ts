@@ -11,14 +11,14 @@ import {
 } from '../read/field.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   type FieldMappings,
   mapFieldToConfig,
-  markRowAsRemark,
+  markConversionRowAsRemark,
 } from '../row.ts';
 import { buildReplicaSplitRow } from '../steps.ts';
 
@@ -59,20 +59,24 @@ const ROUTE_DISCOVERY_NOTE =
 const OTHER_NAMESPACE_NOTE = "The route must be in the Deployment's namespace.";
 
 const ROUTE_FIELD_MAPPINGS: FieldMappings = [
-  ['routes rules', buildChangedRow, 'Every rule that points to the Service is split, not only these.'],
-  ['tlsRoutes tcpRoutes', buildUnsupportedRow, 'Only the `http` rules of a VirtualService are split.'],
-  ['useHeaderRoutes', buildConvertedRow, 'A preview is created for each route.'],
+  ['routes rules', buildChangedBehaviourRow, 'Every rule that points to the Service is split, not only these.'],
+  ['tlsRoutes tcpRoutes', buildUnsupportedFieldRow, 'Only the `http` rules of a VirtualService are split.'],
+  ['useHeaderRoutes', buildConvertedFieldRow, 'A preview is created for each route.'],
 ];
 
 const ROUTER_FIELD_MAPPINGS: FieldMappings = [
   [
     'destinationRule',
-    buildChangedRow,
+    buildChangedBehaviourRow,
     'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
   ],
-  ['servicePort rootService', buildConvertedRow, 'Read from the route.'],
-  ['annotationPrefix', buildUnsupportedRow, 'The annotation prefix is not configurable.'],
-  ['stickinessConfig', buildUnsupportedRow, '`sticky` does not support ALB. Each request is routed independently.'],
+  ['servicePort rootService', buildConvertedFieldRow, 'Read from the route.'],
+  ['annotationPrefix', buildUnsupportedFieldRow, 'The annotation prefix is not configurable.'],
+  [
+    'stickinessConfig',
+    buildUnsupportedFieldRow,
+    '`sticky` does not support ALB. Each request is routed independently.',
+  ],
   [
     'additionalIngressAnnotations canaryIngressAnnotations',
     buildManualStepRow,
@@ -84,7 +88,7 @@ const ROUTER_FIELD_MAPPINGS: FieldMappings = [
 const convertRouteNamespace = (holder: SourceField): readonly ConversionRow[] => {
   const namespace = getSubfield(holder, 'namespace');
   if (!isFieldSet(namespace)) return [];
-  if (readFieldText(namespace) === holder.source.namespace) return [buildConvertedRow(namespace, '`namespace`')];
+  if (readFieldText(namespace) === holder.source.namespace) return [buildConvertedFieldRow(namespace, '`namespace`')];
   return [buildManualStepRow(namespace, OTHER_NAMESPACE_NOTE)];
 };
 
@@ -124,7 +128,7 @@ const convertRouterSettings = (router: SourceField, kinds: RouteKindsByField): r
   if (routeRows.length > 0) return [...routeRows, ...settingRows];
   if (getFieldKey(router) === 'smi')
     return [
-      markRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
+      markConversionRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
       ...settingRows,
     ];
   return [buildManualStepRow(router, ROUTE_DISCOVERY_NOTE)];
@@ -143,8 +147,8 @@ export const convertArgoTrafficRouting = (routing: SourceField): readonly Conver
   rows.push(
     ...applyFieldMappings(routing, [
       ['appMesh', buildManualStepRow, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
-      ['managedRoutes', buildConvertedRow, 'Preview rules are created and removed automatically.'],
-      ['maxTrafficWeight', buildConvertedRow, 'The weights, as percentages.'],
+      ['managedRoutes', buildConvertedFieldRow, 'Preview rules are created and removed automatically.'],
+      ['maxTrafficWeight', buildConvertedFieldRow, 'The weights, as percentages.'],
     ]),
   );
   return rows;

@@ -10,9 +10,9 @@ import type { CanaryIdentifiers } from '../metrics/version-selectors.ts';
 import { getSubfield, listChildFields, readFieldText, type SourceField } from '../read/field.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
-  buildUnsupportedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
+  buildUnsupportedFieldRow,
   type ConfigValues,
   type FieldMappings,
 } from '../row.ts';
@@ -21,9 +21,9 @@ import { buildMetricTimingConfig } from './analysis-timing.ts';
 import type { MetricCondition } from './condition.ts';
 
 const WEB_FIELD_MAPPINGS: FieldMappings = [
-  ['method jsonPath', buildConvertedRow, '`query`'],
-  ['timeoutSeconds', buildUnsupportedRow, 'The request timeout is not configurable.'],
-  ['insecure', buildUnsupportedRow, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
+  ['method jsonPath', buildConvertedFieldRow, '`query`'],
+  ['timeoutSeconds', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
+  ['insecure', buildUnsupportedFieldRow, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
 ];
 
 const SERVICE_URL_PATTERN =
@@ -89,12 +89,12 @@ export const convertArgoWebMetric = (
   const sourceUrl = readMetricSetting(argoMetric, 'provider', 'web', 'url');
   const [, service = '', , path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
   const conditions = applyFieldMappings(metric, [
-    ['successCondition failureCondition', buildConvertedRow, 'The threshold.'],
+    ['successCondition failureCondition', buildConvertedFieldRow, 'The threshold.'],
   ]);
   if (conditions.length === 0 && !argoMetric.isDryRun && conversionContext.names.services.includes(service)) {
     const text =
       'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
-    return ok([buildChangedRow(metric, text, { checks: [{ path }] })]);
+    return ok([buildChangedBehaviourRow(metric, text, { checks: [{ path }] })]);
   }
   if (conditions.length === 0)
     return problem("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
@@ -115,7 +115,7 @@ export const convertArgoWebMetric = (
   const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
   return validateConvertedMetric(
     [
-      buildChangedRow(getSubfield(web, 'url'), text, { metrics }),
+      buildChangedBehaviourRow(getSubfield(web, 'url'), text, { metrics }),
       ...conditions,
       ...applyFieldMappings(web, WEB_FIELD_MAPPINGS),
     ],

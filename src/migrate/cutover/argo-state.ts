@@ -5,7 +5,7 @@ import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.
 import { asStringMap } from '../../workloads/deployment/read/shape.ts';
 import { getArgoStrategyField, getRolloutDeploymentName } from '../argo/rollout.ts';
 import {
-  formatSourceTitle,
+  formatSourceKindAndName,
   getFieldKey,
   getRootField,
   getSpecField,
@@ -28,7 +28,7 @@ import type { MigrationContext } from '../release.ts';
 import {
   buildCutoverRoutePatches,
   explainRemainingServiceReference,
-  listRouteSources,
+  listRouteObjectsToMigrate,
   type RoutePatch,
   selectNonEmptyRoutePatches,
 } from './routes.ts';
@@ -141,7 +141,7 @@ export const findArgoCutoverBlocker = ({
         listChildFields(getSubfield(getSpecField(service), 'selector')).length === 1),
   );
   if (overbroadService !== undefined)
-    return `Only Argo's hash limits \`${formatSourceTitle(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
+    return `Only Argo's hash limits \`${formatSourceKindAndName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
   if (hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0)
     return "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`.";
   return null;
@@ -167,7 +167,7 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   const stable = rule === null ? '' : (readFieldText(getSpecField(rule), 'host').split('.')[0] ?? '');
   const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
   // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
-  const routes = listRouteSources(context).filter(
+  const routes = listRouteObjectsToMigrate(context).filter(
     (route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')),
   );
   const routePatches = buildCutoverRoutePatches(routes, {
@@ -179,7 +179,7 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
   // example in another namespace, may still refer to the Service.
   const isRouteRead =
-    selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteSources(context).length;
+    selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteObjectsToMigrate(context).length;
   const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));
   const isUnusedCanaryService = (source: SourceObject): boolean =>
     isSourceOfKind(source, SERVICE) &&

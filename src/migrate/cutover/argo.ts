@@ -7,7 +7,7 @@ import {
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
 import { ok, problem } from '../../util/units.ts';
 import {
-  formatSourceTitle,
+  formatSourceKindAndName,
   getFieldKey,
   getSpecField,
   getSubfield,
@@ -38,19 +38,19 @@ import {
   toFieldJsonPointer,
 } from './routes.ts';
 import {
+  buildAssertObjectUnchangedCommand,
   buildPinAutoscalerCommand,
   buildRestoreAutoscalerCommands,
   buildScaleAndWaitCommands,
   buildSuspendSyncNotes,
-  buildUnchangedGuardCommand,
   type CutoverResult,
   type CutoverStep,
   DRAIN_COMMAND,
   findWorkloadAutoscalers,
   formatKubectlCommand,
+  formatKubectlGetSubstitution,
   formatKubectlPatch,
   formatKubectlPrefix,
-  formatLiveValueLookup,
   formatPatchWithShellVariables,
   GUARD_STEP_DESCRIPTION,
   quoteForPosixShell,
@@ -80,8 +80,8 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState
   const manifest = [
     `${formatKubectlPrefix(rollout)} create -f - <<EOF`,
     `{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "${deployment.name}"}, "spec": {"replicas": 0,`,
-    ` "selector": ${formatLiveValueLookup(rollout, 'spec.selector')},`,
-    ` "template": ${formatLiveValueLookup(rollout, 'spec.template')}}}`,
+    ` "selector": ${formatKubectlGetSubstitution(rollout, 'spec.selector')},`,
+    ` "template": ${formatKubectlGetSubstitution(rollout, 'spec.template')}}}`,
     'EOF',
   ];
   const commands = [manifest.join('\n')];
@@ -93,12 +93,12 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState
  * The script waits until Argo Rollouts has observed the patch, because the controller would otherwise undo the
  * following commands.
  */
-const buildPatchAndWaitCommands = (rollout: SourceObject, operation: object): readonly string[] => [
+const buildPatchRolloutAndWaitCommands = (rollout: SourceObject, operation: object): readonly string[] => [
   formatKubectlPatch(rollout, [operation]),
   formatKubectlCommand(
     'wait',
     rollout,
-    `--for=jsonpath='{.status.observedGeneration}'="${formatLiveValueLookup(rollout, 'metadata.generation')}"`,
+    `--for=jsonpath='{.status.observedGeneration}'="${formatKubectlGetSubstitution(rollout, 'metadata.generation')}"`,
     '--timeout=5m',
   ),
 ];
@@ -106,10 +106,12 @@ const buildPatchAndWaitCommands = (rollout: SourceObject, operation: object): re
 const buildStartDeploymentCommands = (state: ArgoCutoverState): readonly string[] => {
   const { rollout, deployment, sources } = state;
   const isScaledDownByArgo = !['', 'never'].includes(readFieldText(getSpecField(rollout), 'workloadRef', 'scaleDown'));
-  const commands = [`replicas=${formatLiveValueLookup(rollout, 'status.replicas')}`];
+  const commands = [`replicas=${formatKubectlGetSubstitution(rollout, 'status.replicas')}`];
   if (!hasWorkloadRef(rollout)) commands.push(...buildCreateDeploymentCommands(state));
   if (isScaledDownByArgo) {
-    commands.push(...buildPatchAndWaitCommands(rollout, buildAddOperation('/spec/workloadRef/scaleDown', 'never')));
+    commands.push(
+      ...buildPatchRolloutAndWaitCommands(rollout, buildAddOperation('/spec/workloadRef/scaleDown', 'never')),
+    );
   }
   commands.push(
     ...findWorkloadAutoscalers(deployment, sources).map(buildPinAutoscalerCommand),
@@ -119,7 +121,7 @@ const buildStartDeploymentCommands = (state: ArgoCutoverState): readonly string[
 };
 
 /** Builds the commands that remove Argo's hash label from the subsets of a DestinationRule. */
-const buildUnpinSubsetsCommands = (destinationRule: SourceObject): readonly string[] => {
+const buildRemoveSubsetHashLabelCommands = (destinationRule: SourceObject): readonly string[] => {
   const operations: PatchOperation[] = [];
   for (const subset of listFieldItems(getSubfield(getSpecField(destinationRule), 'subsets'))) {
     const labels = getSubfield(subset, 'labels');
@@ -143,7 +145,7 @@ const buildDetachRolloutCommands = ({
 }: ArgoCutoverState): readonly string[] => {
   const labels = getStableMetadataLabels(rollout);
   const strategy = { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} };
-  const commands = [...buildPatchAndWaitCommands(rollout, buildAddOperation('/spec/strategy', strategy))];
+  const commands = [...buildPatchRolloutAndWaitCommands(rollout, buildAddOperation('/spec/strategy', strategy))];
   for (const service of services.filter(hasRolloutsHashSelector)) {
     commands.push(
       formatKubectlPatch(service, {
@@ -159,7 +161,7 @@ const buildDetachRolloutCommands = ({
     commands.push(formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')]));
   }
   commands.push(...buildRoutePatchCommands(routePatches));
-  if (destinationRule !== null) commands.push(...buildUnpinSubsetsCommands(destinationRule));
+  if (destinationRule !== null) commands.push(...buildRemoveSubsetHashLabelCommands(destinationRule));
   return commands;
 };
 
@@ -180,12 +182,12 @@ const buildArgoCutoverSteps = (state: ArgoCutoverState): readonly CutoverStep[] 
   const { rollout, deployment, sources, exclusiveServices, routePatches, unusedServices } = state;
   const scaleTargetRef = { apiVersion: DEPLOYMENT.apiVersion, kind: DEPLOYMENT.kind, name: deployment.name };
   const routeGuards = selectNonEmptyRoutePatches(routePatches).map(({ route }) =>
-    buildUnchangedGuardCommand(route, 'metadata.generation'),
+    buildAssertObjectUnchangedCommand(route, 'metadata.generation'),
   );
   return [
     {
       description: GUARD_STEP_DESCRIPTION,
-      commands: [buildUnchangedGuardCommand(rollout, 'status.phase', 'status.currentPodHash'), ...routeGuards],
+      commands: [buildAssertObjectUnchangedCommand(rollout, 'status.phase', 'status.currentPodHash'), ...routeGuards],
     },
     {
       description: "Start the Deployment with the Rollout's pod template and replica count.",
@@ -239,7 +241,7 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   for (const service of services) {
     if (exclusiveServices.includes(service)) continue;
     before.push(
-      `\`${formatSourceTitle(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
+      `\`${formatSourceKindAndName(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
     );
   }
 
@@ -252,9 +254,10 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   after.push(
     `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
   );
-  for (const service of unusedServices) after.push(`Remove \`${formatSourceTitle(service)}\` from your manifests.`);
+  for (const service of unusedServices)
+    after.push(`Remove \`${formatSourceKindAndName(service)}\` from your manifests.`);
   for (const source of [...routes, ...findWorkloadAutoscalers(rollout, state.sources)]) {
-    after.push(`Update \`${formatSourceTitle(source)}\` in your manifests to match the cluster.`);
+    after.push(`Update \`${formatSourceKindAndName(source)}\` in your manifests to match the cluster.`);
   }
   return ok({ before, steps: buildArgoCutoverSteps(state), after });
 };

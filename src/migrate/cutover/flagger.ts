@@ -3,7 +3,7 @@ import { toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { getApexServiceName, getServiceNameAfterCutover } from '../flagger/provider.ts';
 import {
-  formatSourceTitle,
+  formatSourceKindAndName,
   getFieldKey,
   getRootField,
   getSpecField,
@@ -26,24 +26,24 @@ import {
   buildCutoverRoutePatches,
   buildRoutePatchCommands,
   explainRemainingServiceReference,
-  listRouteSources,
+  listRouteObjectsToMigrate,
   type RoutePatch,
   selectNonEmptyRoutePatches,
 } from './routes.ts';
 import {
+  buildAssertObjectUnchangedCommand,
   buildPinAutoscalerCommand,
   buildRestoreAutoscalerCommands,
   buildScaleAndWaitCommands,
   buildSuspendSyncNotes,
-  buildUnchangedGuardCommand,
   type CutoverResult,
   type CutoverStep,
   DRAIN_COMMAND,
   findWorkloadAutoscalers,
   formatKubectlCommand,
+  formatKubectlGetSubstitution,
   formatKubectlPatch,
   formatKubectlPrefix,
-  formatLiveValueLookup,
   GUARD_STEP_DESCRIPTION,
   type SourceObjectRef,
 } from './script.ts';
@@ -87,14 +87,14 @@ const findFlaggerCutoverBlocker = (
   )
     return `A rollout is in progress (\`${readFieldText(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
   if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary)) return null;
-  return `\`${formatSourceTitle(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
+  return `\`${formatSourceKindAndName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
-const listTrackedConfigs = (canary: SourceObject): readonly string[] =>
+const listFlaggerTrackedConfigs = (canary: SourceObject): readonly string[] =>
   listChildFields(getSubfield(getRootField(canary), 'status', 'trackedConfigs')).map(getFieldKey);
 
-const toConfigObjectRef = ({ namespace }: SourceObject, key: string, suffix = ''): SourceObjectRef => ({
+const toConfigMapOrSecretRef = ({ namespace }: SourceObject, key: string, suffix = ''): SourceObjectRef => ({
   type: key.startsWith('secret/') ? 'secret' : 'configmap',
   name: `${key.slice(key.indexOf('/') + 1)}${suffix}`,
   namespace,
@@ -106,7 +106,7 @@ const toConfigObjectRef = ({ namespace }: SourceObject, key: string, suffix = ''
  */
 const buildChecksumCompareCommand = (canary: SourceObject, key: string): string => {
   const formatChecksumCommand = (suffix: string): string =>
-    `"$({ ${formatKubectlCommand('get', toConfigObjectRef(canary, key, suffix), "-o jsonpath='{.data}'")} || echo unread${suffix}; } | cksum)"`;
+    `"$({ ${formatKubectlCommand('get', toConfigMapOrSecretRef(canary, key, suffix), "-o jsonpath='{.data}'")} || echo unread${suffix}; } | cksum)"`;
   return `test ${formatChecksumCommand('')} = ${formatChecksumCommand('-primary')}`;
 };
 
@@ -168,13 +168,13 @@ const buildCopyTrafficPolicyCommands = ({ canary, sources }: FlaggerCutoverState
  * Lists the `-primary` copies of ConfigMaps and Secrets that Flagger made for this Canary only. A copy that another
  * Canary tracks is left out, because both primary Deployments may use it.
  */
-const listUnsharedPrimaryConfigs = ({ canary, sources }: FlaggerCutoverState): readonly SourceObjectRef[] => {
+const listUnsharedFlaggerConfigCopies = ({ canary, sources }: FlaggerCutoverState): readonly SourceObjectRef[] => {
   const sharedConfigs = sources
     .filter((source) => source !== canary && isSourceOfKind(source, FLAGGER_CANARY_KIND))
-    .flatMap(listTrackedConfigs);
-  return listTrackedConfigs(canary)
+    .flatMap(listFlaggerTrackedConfigs);
+  return listFlaggerTrackedConfigs(canary)
     .filter((key) => !sharedConfigs.includes(key))
-    .map((key) => toConfigObjectRef(canary, key, '-primary'));
+    .map((key) => toConfigMapOrSecretRef(canary, key, '-primary'));
 };
 
 const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverStep[] => {
@@ -184,14 +184,17 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
     isSourceOwnedBy(autoscaler, canary),
   );
   const guards = [target, ...selectNonEmptyRoutePatches(routePatches).map(({ route }) => route)].map((source) =>
-    buildUnchangedGuardCommand(source, 'metadata.generation'),
+    buildAssertObjectUnchangedCommand(source, 'metadata.generation'),
   );
   return [
-    { description: GUARD_STEP_DESCRIPTION, commands: [buildUnchangedGuardCommand(canary, 'status.phase'), ...guards] },
+    {
+      description: GUARD_STEP_DESCRIPTION,
+      commands: [buildAssertObjectUnchangedCommand(canary, 'status.phase'), ...guards],
+    },
     {
       description:
         "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
-      commands: listTrackedConfigs(canary).map((key) => buildChecksumCompareCommand(canary, key)),
+      commands: listFlaggerTrackedConfigs(canary).map((key) => buildChecksumCompareCommand(canary, key)),
     },
     {
       description: 'Delete the Canary and orphan its objects. The primary keeps serving.',
@@ -200,7 +203,7 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
     {
       description: "Scale your Deployment to the primary's replica count.",
       commands: [
-        `replicas=${formatLiveValueLookup(primary, 'spec.replicas')}`,
+        `replicas=${formatKubectlGetSubstitution(primary, 'spec.replicas')}`,
         ...autoscalers.map(buildPinAutoscalerCommand),
         ...buildScaleAndWaitCommands(target),
       ],
@@ -216,8 +219,8 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
     },
     {
       description: "Delete Flagger's objects, which no longer get traffic.",
-      commands: [...unusedObjects, ...primaryAutoscalers, primary, ...listUnsharedPrimaryConfigs(state)].map((source) =>
-        formatKubectlCommand('delete', source),
+      commands: [...unusedObjects, ...primaryAutoscalers, primary, ...listUnsharedFlaggerConfigCopies(state)].map(
+        (source) => formatKubectlCommand('delete', source),
       ),
     },
     {
@@ -260,11 +263,11 @@ export const planFlaggerCutover = (
     canary: `${getApexServiceName(spec)}-canary`,
   };
   // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
-  const canaryRoutes = listRouteSources(context).filter(
+  const canaryRoutes = listRouteObjectsToMigrate(context).filter(
     (route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type),
   );
   const routePatches = buildCutoverRoutePatches(
-    listRouteSources(context).filter((route) => !canaryRoutes.includes(route)),
+    listRouteObjectsToMigrate(context).filter((route) => !canaryRoutes.includes(route)),
     rerouting,
   );
   // If no route was found, requests may reach Flagger's primary Deployment by an unknown path, so replacing it is
@@ -284,7 +287,7 @@ export const planFlaggerCutover = (
     (source) =>
       isSourceOwnedBy(source, canary) &&
       !unusedObjects.includes(source) &&
-      (isSourceOfKind(source, SERVICE) || listRouteSources(context).includes(source)),
+      (isSourceOfKind(source, SERVICE) || listRouteObjectsToMigrate(context).includes(source)),
   );
   return ok({
     before: [
@@ -297,7 +300,7 @@ export const planFlaggerCutover = (
       'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
       ...keptObjects.map(
         (source) =>
-          `Add \`${formatSourceTitle(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`,
+          `Add \`${formatSourceKindAndName(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`,
       ),
     ],
   });

@@ -9,7 +9,7 @@ import {
 import { parseServiceHost, replaceServiceInHost } from '../../kube/objects/service-host.ts';
 import type { Json } from '../../util/units.ts';
 import {
-  formatSourceTitle,
+  formatSourceKindAndName,
   getFieldKey,
   getRootField,
   getSpecField,
@@ -86,7 +86,7 @@ const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
   path.at(-2) !== 'alternateBackends' &&
   listFieldItems(getSubfield(getRootField(source), ...path.slice(0, -1))).length === 1;
 
-export const listRouteSources = ({ sources, catalogue }: MigrationContext): readonly SourceObject[] =>
+export const listRouteObjectsToMigrate = ({ sources, catalogue }: MigrationContext): readonly SourceObject[] =>
   sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 
 /**
@@ -131,5 +131,5 @@ export const explainRemainingServiceReference = (
     return text.split(/[^a-z0-9-]+/).includes(service);
   });
   if (referringPatch === undefined) return null;
-  return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceTitle(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+  return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceKindAndName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };

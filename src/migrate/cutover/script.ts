@@ -2,7 +2,7 @@ import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../..
 import { describeManagingTool, findManagingTool } from '../../kube/objects/owner.ts';
 import type { Result } from '../../util/units.ts';
 import {
-  formatSourceTitle,
+  formatSourceKindAndName,
   getRootField,
   getSpecField,
   readFieldNumber,
@@ -55,7 +55,7 @@ export const formatKubectlCommand = (verb: string, object: SourceObjectRef, ...r
   );
 
 /** Builds a command substitution that reads these fields from the object when the script runs. */
-export const formatLiveValueLookup = (object: SourceObjectRef, ...paths: readonly string[]): string =>
+export const formatKubectlGetSubstitution = (object: SourceObjectRef, ...paths: readonly string[]): string =>
   `$(${formatKubectlCommand('get', object, '-o', `jsonpath='${paths.map((path) => `{.${path}}`).join(' ')}'`)})`;
 
 export const formatKubectlPatch = (object: SourceObjectRef, body: object): string =>
@@ -78,9 +78,9 @@ export const formatPatchWithShellVariables = (object: SourceObjectRef, json: str
  * Builds a command that fails if these fields have changed since they were read. The UID is compared too, which detects
  * a different cluster.
  */
-export const buildUnchangedGuardCommand = (source: SourceObject, ...paths: readonly string[]): string => {
+export const buildAssertObjectUnchangedCommand = (source: SourceObject, ...paths: readonly string[]): string => {
   const allPaths = ['metadata.uid', ...paths];
-  return `test "${formatLiveValueLookup(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => readFieldText(getRootField(source), ...path.split('.'))).join(' '))}`;
+  return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => readFieldText(getRootField(source), ...path.split('.'))).join(' '))}`;
 };
 
 export const GUARD_STEP_DESCRIPTION =
@@ -141,7 +141,7 @@ export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonl
   const titlesByOwner = new Map<string, string>();
   for (const source of sources.toReversed()) {
     const owner = findManagingTool(source.content as KubeObject, []);
-    if (owner !== null) titlesByOwner.set(describeManagingTool(owner), formatSourceTitle(source));
+    if (owner !== null) titlesByOwner.set(describeManagingTool(owner), formatSourceKindAndName(source));
   }
   return [...titlesByOwner].map(
     ([owner, title]) =>

@@ -23,10 +23,10 @@ import {
 } from '../release.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
   type FieldMappings,
   type StepInputValues,
@@ -51,13 +51,13 @@ const convertFlaggerAlerts = (analysis: SourceField, { sources }: MigrationConte
     return [
       convertAlertProvider(getSubfield(spec, 'type'), readFieldText(spec, 'type')),
       ...applyFieldMappings(spec, [
-        ['address secretRef channel', buildConvertedRow, 'Not read. A repository secret holds the destination.'],
-        ['username', buildUnsupportedRow, "Messages use the webhook's own name."],
+        ['address secretRef channel', buildConvertedFieldRow, 'Not read. A repository secret holds the destination.'],
+        ['username', buildUnsupportedFieldRow, "Messages use the webhook's own name."],
         ['proxy', buildManualStepRow, 'Set `HTTPS_PROXY` on the job.'],
       ]),
       ...applyFieldMappings(alert, [
-        ['name providerRef', buildConvertedRow, 'See its AlertProvider.'],
-        ['severity', buildUnsupportedRow, 'Notifications cannot be filtered by severity.'],
+        ['name providerRef', buildConvertedFieldRow, 'See its AlertProvider.'],
+        ['severity', buildUnsupportedFieldRow, 'Notifications cannot be filtered by severity.'],
       ]),
     ];
   });
@@ -66,7 +66,7 @@ const convertFlaggerAlerts = (analysis: SourceField, { sources }: MigrationConte
 const SPEC_FIELD_MAPPINGS: FieldMappings = [
   [
     'autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name',
-    buildConvertedRow,
+    buildConvertedFieldRow,
     'The autoscaler is discovered and held during the rollout.',
   ],
   [
@@ -75,7 +75,7 @@ const SPEC_FIELD_MAPPINGS: FieldMappings = [
     "There is no primary with its own autoscaler. Before the cutover, copy these values to your autoscaler, adapted to the Deployment's pods.",
   ],
   ['upstreamRef', buildManualStepRow, "Add these settings to your Service's Upstream."],
-  ['revertOnDeletion', buildConvertedRow, 'Not needed, because nothing stays in the cluster.'],
+  ['revertOnDeletion', buildConvertedFieldRow, 'Not needed, because nothing stays in the cluster.'],
 ];
 
 const SERVICE_FIELD_MAPPINGS: FieldMappings = [
@@ -91,7 +91,7 @@ const SERVICE_FIELD_MAPPINGS: FieldMappings = [
   ],
   [
     'primary canary unmanagedMetadata',
-    buildUnsupportedRow,
+    buildUnsupportedFieldRow,
     "There is no primary, and the canary's Service is a copy of yours.",
   ],
 ];
@@ -99,10 +99,10 @@ const SERVICE_FIELD_MAPPINGS: FieldMappings = [
 const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
   [
     'stepWeightPromotion',
-    buildChangedRow,
+    buildChangedBehaviourRow,
     'Traffic returns to the updated stable in two analysed steps, 20% and 100%.',
   ],
-  ['primaryReadyThreshold canaryReadyThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
+  ['primaryReadyThreshold canaryReadyThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
 ];
 
 /** Flagger's v1alpha3 API calls this field `canaryAnalysis` instead of `analysis`. */
@@ -118,8 +118,8 @@ const convertBooleanField = (
   inputs: StepInputValues = {},
 ): readonly ConversionRow[] => {
   if (!isFieldSet(field)) return [];
-  if (!isFieldTrue(field)) return [buildConvertedRow(field, 'Disabled.')];
-  return [{ ...buildChangedRow(field, text), inputs }];
+  if (!isFieldTrue(field)) return [buildConvertedFieldRow(field, 'Disabled.')];
+  return [{ ...buildChangedBehaviourRow(field, text), inputs }];
 };
 
 const convertCanarySpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {

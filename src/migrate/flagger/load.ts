@@ -3,7 +3,7 @@ import { MAX_LOAD_RATE } from '../../model/load.ts';
 import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { getSpecField, parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';
-import { buildChangedRow, buildManualStepRow, type ConversionRow, toActionsExpression } from '../row.ts';
+import { buildChangedBehaviourRow, buildManualStepRow, type ConversionRow, toActionsExpression } from '../row.ts';
 import { getApexServiceName } from './provider.ts';
 
 const LOAD_TOOL_PATTERN = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
@@ -124,7 +124,7 @@ const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: nu
     tasks.push('Requests bypass the router, so check that the pods serve this path.');
   }
   if (hasHeaders) tasks.push('Create the secret `LOAD_HEADERS` with one `Name: value` per line.');
-  if (tasks.length === 0) return buildChangedRow(hook, text, config);
+  if (tasks.length === 0) return buildChangedBehaviourRow(hook, text, config);
   return {
     ...buildManualStepRow(hook, [...tasks, text].join(' '), config),
     ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),

@@ -15,7 +15,7 @@ import {
   type ThresholdMetric,
   type ThresholdRange,
   validateConvertedMetric,
-  withFallbackPreset,
+  withFallbackMetricsPreset,
 } from '../metrics/threshold-metric.ts';
 import { substituteTemplateVariables } from '../metrics/variables.ts';
 import { convertVendorMetric } from '../metrics/vendors.ts';
@@ -34,9 +34,9 @@ import { findReferencedSource, METRIC_TEMPLATE_KIND } from '../read/sources.ts';
 import { buildMissingReferenceRow } from '../release.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
-  buildUnsupportedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
+  buildUnsupportedFieldRow,
   type ConfigValues,
   type ConversionRow,
 } from '../row.ts';
@@ -105,18 +105,18 @@ const listThresholdFields = (metric: SourceField): readonly SourceField[] =>
 
 const convertCommonMetricFields = (
   metric: SourceField,
-  convertThreshold: (field: SourceField) => ConversionRow = (field) => buildConvertedRow(field, 'The threshold.'),
+  convertThreshold: (field: SourceField) => ConversionRow = (field) => buildConvertedFieldRow(field, 'The threshold.'),
 ): readonly ConversionRow[] => [
   ...listThresholdFields(metric).map(convertThreshold),
   ...applyFieldMappings(metric, [
     [
       'name templateRef.name templateRef.namespace templateRef.kind templateRef.apiVersion templateVariables',
-      buildConvertedRow,
+      buildConvertedFieldRow,
       '`metrics`',
     ],
     [
       'interval',
-      buildChangedRow,
+      buildChangedBehaviourRow,
       'Rates and ratios cover the time since the weight was set. Functions such as `increase` keep their range.',
     ],
   ]),
@@ -136,7 +136,7 @@ const convertRequestDurationMetric = (
   const limits = readMetricThresholds(metric);
   if (histogram === undefined || Object.keys(limits).length === 0)
     return convertCommonMetricFields(metric, (field) =>
-      buildUnsupportedRow(
+      buildUnsupportedFieldRow(
         field,
         'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.',
       ),
@@ -146,7 +146,7 @@ const convertRequestDurationMetric = (
     { name: DURATION_METRIC, language: 'promql', query, ...limits, unit: 'ms', ...buildMetricTimingConfig(context) },
   ];
   return [
-    buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', { metrics }),
+    buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', { metrics }),
     ...convertCommonMetricFields(metric),
   ];
 };
@@ -165,15 +165,15 @@ const convertBuiltInMetrics = (
   };
   const convertThreshold = (field: SourceField): ConversionRow => {
     if (hasCeiling && readFieldNumber(field) === minSuccessRate)
-      return buildChangedRow(field, COMPARED_WITH_STABLE_NOTE);
-    return buildUnsupportedRow(
+      return buildChangedBehaviourRow(field, COMPARED_WITH_STABLE_NOTE);
+    return buildUnsupportedFieldRow(
       field,
       "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.",
     );
   };
   const rows: ConversionRow[] = [];
   for (const metric of metrics) {
-    rows.push(buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', config));
+    rows.push(buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', config));
     if (successMetrics.includes(metric)) rows.push(...convertCommonMetricFields(metric, convertThreshold));
     else rows.push(...convertRequestDurationMetric(metric, preset, context));
   }
@@ -220,7 +220,7 @@ const convertFlaggerPrometheusProvider = (provider: SourceField): readonly Conve
   ...[getSubfield(provider, 'secretRef'), getSubfield(provider, 'headers')]
     .filter(isFieldSet)
     .map(buildPrometheusHeadersRow),
-  ...applyFieldMappings(provider, [['type', buildConvertedRow, '`prometheus`']]),
+  ...applyFieldMappings(provider, [['type', buildConvertedFieldRow, '`prometheus`']]),
   ...convertSkipTlsVerification(getSubfield(provider, 'insecureSkipVerify')),
 ];
 
@@ -254,7 +254,7 @@ const convertMetricByProvider = (
   if (!conversion.ok) return conversion;
   return ok([
     ...conversion.value,
-    ...applyFieldMappings(provider, [['type address secretRef', buildConvertedRow, 'The metrics provider.']]),
+    ...applyFieldMappings(provider, [['type address secretRef', buildConvertedFieldRow, 'The metrics provider.']]),
   ]);
 };
 
@@ -300,12 +300,12 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
   if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {
     rows.push(convertPrometheusAddress(getSubfield(spec, 'metricsServer'), server));
   } else {
-    rows.push(...applyFieldMappings(spec, [['metricsServer', buildConvertedRow, 'No metric uses it.']]));
+    rows.push(...applyFieldMappings(spec, [['metricsServer', buildConvertedFieldRow, 'No metric uses it.']]));
   }
   const thresholdNote =
     'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
-  rows.push(...applyFieldMappings(analysis, [['threshold', buildChangedRow, thresholdNote]]));
-  return metrics.length === 0 ? rows : withFallbackPreset(getSubfield(analysis, 'metrics'), rows, server);
+  rows.push(...applyFieldMappings(analysis, [['threshold', buildChangedBehaviourRow, thresholdNote]]));
+  return metrics.length === 0 ? rows : withFallbackMetricsPreset(getSubfield(analysis, 'metrics'), rows, server);
 };
 
 /**
@@ -328,5 +328,5 @@ const convertExternalMetric = (
   const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...timingConfig }];
   const text =
     "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-  return validateConvertedMetric([buildChangedRow(field, text, { metrics })], conversionContext);
+  return validateConvertedMetric([buildChangedBehaviourRow(field, text, { metrics })], conversionContext);
 };

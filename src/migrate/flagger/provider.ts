@@ -14,7 +14,7 @@ import {
 import { isSourceOfKind, isSourceOwnedBy } from '../read/sources.ts';
 import {
   applyFieldMappings,
-  buildConvertedRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
   type ConversionRow,
   mapFieldToConfig,
@@ -50,7 +50,7 @@ const ROUTE_REFERENCE_FIELDS: Readonly<Record<string, string>> = {
  * Lists the values of one Flagger controller setting, from the command-line `flag` in its Deployment or from `key` in
  * its HelmRelease values.
  */
-const listControllerSettingValues = (source: SourceObject, flag: string, key: string): readonly string[] => {
+const listFlaggerControllerSettingValues = (source: SourceObject, flag: string, key: string): readonly string[] => {
   const spec = getSpecField(source);
   if (source.type.startsWith('HelmRelease.') && source.name === 'flagger') return [readFieldText(spec, 'values', key)];
   if (!isSourceOfKind(source, DEPLOYMENT)) return [];
@@ -71,7 +71,7 @@ const readFlaggerControllerSetting = (sources: readonly SourceObject[], flag: st
   const values = sources.flatMap((source) => {
     // A host without dots is a Service in the Flagger controller's namespace.
     const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
-    return listControllerSettingValues(source, flag, key)
+    return listFlaggerControllerSettingValues(source, flag, key)
       .filter(Boolean)
       .map((value) => value.replace(/^https?:\/\/[\w-]+(?=[:/]|$)/, (host) => `${host}${suffix}`));
   });
@@ -121,8 +121,8 @@ export const getServiceNameAfterCutover = (spec: SourceField, provider: string):
 
 const convertProviderToRoute = (spec: SourceField, provider: string): ConversionRow => {
   const field = getSubfield(spec, 'provider');
-  if (provider === 'kubernetes') return buildConvertedRow(field, '`route`');
-  if (provider === 'knative') return buildConvertedRow(field, 'A Knative Service is its own route.');
+  if (provider === 'kubernetes') return buildConvertedFieldRow(field, '`route`');
+  if (provider === 'knative') return buildConvertedFieldRow(field, 'A Knative Service is its own route.');
   if (provider === 'kuma')
     return buildManualStepRow(
       field,
@@ -146,7 +146,7 @@ export const convertFlaggerRouting = (spec: SourceField, provider: string): read
     const text = 'If this object splits traffic, set `route` to `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.';
     rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildManualStepRow, text]]));
   } else {
-    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildConvertedRow, '`route`']]));
+    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildConvertedFieldRow, '`route`']]));
   }
   if (provider !== 'knative') {
     const service = getServiceNameAfterCutover(spec, provider);

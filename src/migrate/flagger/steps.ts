@@ -13,16 +13,16 @@ import {
 } from '../read/field.ts';
 import {
   applyFieldMappings,
-  buildChangedRow,
-  buildConvertedRow,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
-  buildUnsupportedRow,
+  buildUnsupportedFieldRow,
   type ConversionRow,
 } from '../row.ts';
 import {
   buildSelectorSwitchRows,
   type ConvertedStep,
-  convertHeaderMatchToCohort,
+  convertHeaderMatcherToMatchInput,
   convertStepsToConfigRows,
   FALLBACK_WEIGHT_PERCENT,
   ONE_MINUTE_MS,
@@ -66,11 +66,11 @@ const convertStepWeights = (analysis: SourceField): StepConversion => {
     rows: [
       ...sourceFields
         .filter((field) => readFieldNumber(field) !== null)
-        .map((field) => buildConvertedRow(field, 'The weights.')),
+        .map((field) => buildConvertedFieldRow(field, 'The weights.')),
       ...applyFieldMappings(analysis, [
         [
           'match',
-          buildUnsupportedRow,
+          buildUnsupportedFieldRow,
           'Weights apply to all requests on the route. Use `match` to start with selected users.',
         ],
       ]),
@@ -86,19 +86,23 @@ const convertMatchConditions = (match: SourceField, provider: string): readonly 
   const cohorts = listFieldItems(match).map((condition) => {
     const [header, ...otherHeaders] = listChildFields(getSubfield(condition, 'headers'));
     if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length > 1) return null;
-    return convertHeaderMatchToCohort(getFieldKey(header), header, provider === 'nginx');
+    return convertHeaderMatcherToMatchInput(getFieldKey(header), header, provider === 'nginx');
   });
   const chosenIndex = cohorts.findIndex((cohort) => cohort !== null);
   const text =
     'Converted to `match`. Matched users are not a random sample, so their metrics are reported but only a total failure triggers a rollback.';
   return listFieldItems(match).map((condition, index) =>
     index === chosenIndex
-      ? buildChangedRow(condition, text, { match: cohorts[index] ?? '' })
+      ? buildChangedBehaviourRow(condition, text, { match: cohorts[index] ?? '' })
       : buildManualStepRow(condition, `Not converted. ${SINGLE_COHORT_NOTE}`),
   );
 };
 
-const convertIterationsToSteps = (analysis: SourceField, iterations: number, provider: string): StepConversion => {
+const convertFlaggerIterationsToSteps = (
+  analysis: SourceField,
+  iterations: number,
+  provider: string,
+): StepConversion => {
   const intervalMs = iterations * readFlaggerIntervalMs(analysis);
   const cohortRows = convertMatchConditions(getSubfield(analysis, 'match'), provider);
   const hasCohort = cohortRows.some(({ status }) => status === 'changed');
@@ -109,10 +113,10 @@ const convertIterationsToSteps = (analysis: SourceField, iterations: number, pro
   return {
     steps: weights.map((weight) => ({ weight, intervalMs })),
     rows: [
-      buildChangedRow(getSubfield(analysis, 'iterations'), text),
+      buildChangedBehaviourRow(getSubfield(analysis, 'iterations'), text),
       ...cohortRows,
       ...applyFieldMappings(analysis, [
-        [WEIGHT_FIELDS, buildConvertedRow, 'Flagger also ignores this when `iterations` is set.'],
+        [WEIGHT_FIELDS, buildConvertedFieldRow, 'Flagger also ignores this when `iterations` is set.'],
       ]),
     ],
   };
@@ -120,24 +124,24 @@ const convertIterationsToSteps = (analysis: SourceField, iterations: number, pro
 
 const convertMirrorSettings = (analysis: SourceField, provider: string): readonly ConversionRow[] => {
   if (!isFieldTrue(analysis, 'mirror'))
-    return applyFieldMappings(analysis, [['mirror mirrorWeight', buildConvertedRow, 'Disabled.']]);
+    return applyFieldMappings(analysis, [['mirror mirrorWeight', buildConvertedFieldRow, 'Disabled.']]);
   // Flagger's A/B testing code (`runAB`) never mirrors traffic.
   if ((readFieldNumber(analysis, 'iterations') ?? 0) > 0 && listFieldItems(getSubfield(analysis, 'match')).length > 0)
     return applyFieldMappings(analysis, [
-      ['mirror mirrorWeight', buildConvertedRow, 'Flagger also ignores this in an A/B test.'],
+      ['mirror mirrorWeight', buildConvertedFieldRow, 'Flagger also ignores this in an A/B test.'],
     ]);
   if (!['istio', 'gatewayapi', ''].includes(provider))
     return applyFieldMappings(analysis, [
-      ['mirror mirrorWeight', buildUnsupportedRow, 'Traffic mirroring requires Istio or Gateway API.'],
+      ['mirror mirrorWeight', buildUnsupportedFieldRow, 'Traffic mirroring requires Istio or Gateway API.'],
     ]);
   const config = { mirror: `${readFieldNumber(analysis, 'mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
   return [
-    buildChangedRow(
+    buildChangedBehaviourRow(
       getSubfield(analysis, 'mirror'),
       'Converted to `mirror`, which runs for one interval before the canary gets users.',
       config,
     ),
-    ...applyFieldMappings(analysis, [['mirrorWeight', buildConvertedRow, '`mirror`']]),
+    ...applyFieldMappings(analysis, [['mirrorWeight', buildConvertedFieldRow, '`mirror`']]),
   ];
 };
 
@@ -151,8 +155,8 @@ const convertBlueGreenSteps = (analysis: SourceField, webhookTypes: readonly str
   return [
     ...buildSelectorSwitchRows(analysis, durationMs, durationMs, hasApprovalGate(webhookTypes)),
     ...applyFieldMappings(analysis, [
-      ['iterations', buildConvertedRow, 'The steps.'],
-      [`${WEIGHT_FIELDS} match`, buildConvertedRow, 'Flagger also ignores this without a router.'],
+      ['iterations', buildConvertedFieldRow, 'The steps.'],
+      [`${WEIGHT_FIELDS} match`, buildConvertedFieldRow, 'Flagger also ignores this without a router.'],
     ]),
   ];
 };
@@ -164,7 +168,7 @@ const convertRouterBasedSteps = (
 ): readonly ConversionRow[] => {
   const iterations = readFieldNumber(analysis, 'iterations') ?? 0;
   const { steps, rows } =
-    iterations > 0 ? convertIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
+    iterations > 0 ? convertFlaggerIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
   const gatedSteps = steps.map((step, index) => ({
     ...step,
     approval:
@@ -180,9 +184,9 @@ const STICKY_NOTE =
 const convertSessionAffinity = (affinity: SourceField, provider: string): readonly ConversionRow[] => {
   if (!isFieldSet(affinity)) return [];
   if (!['istio', 'gatewayapi', ''].includes(provider))
-    return [buildConvertedRow(affinity, 'Flagger also ignores this with this provider.')];
+    return [buildConvertedFieldRow(affinity, 'Flagger also ignores this with this provider.')];
   const routerNote = provider === 'istio' ? '' : ' The plan checks that your router supports it.';
-  return [buildChangedRow(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
+  return [buildChangedBehaviourRow(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
 };
 
 export const convertFlaggerSteps = (analysis: SourceField, provider: string): readonly ConversionRow[] => {
@@ -191,7 +195,7 @@ export const convertFlaggerSteps = (analysis: SourceField, provider: string): re
   const rows: ConversionRow[] = [];
   if (provider === 'kubernetes') rows.push(...convertBlueGreenSteps(analysis, webhookTypes));
   else rows.push(...convertRouterBasedSteps(analysis, webhookTypes, provider));
-  if (readFieldDuration(interval) !== null) rows.push(buildConvertedRow(interval, '`interval`'));
+  if (readFieldDuration(interval) !== null) rows.push(buildConvertedFieldRow(interval, '`interval`'));
   rows.push(
     ...convertMirrorSettings(analysis, provider),
     ...convertSessionAffinity(getSubfield(analysis, 'sessionAffinity'), provider),

@@ -7,7 +7,7 @@ import {
   readFieldText,
   type SourceField,
 } from '../read/field.ts';
-import { buildChangedRow, buildManualStepRow, type ConversionRow } from '../row.ts';
+import { buildChangedBehaviourRow, buildManualStepRow, type ConversionRow } from '../row.ts';
 import { APPROVAL_BEFORE_JOB_NOTE, APPROVAL_STEP_NOTE } from '../steps.ts';
 import { convertLoadTestWebhooks, isLoadTestWebhook } from './load.ts';
 
@@ -19,8 +19,8 @@ const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [buildRow: typeof build
   'confirm-rollout': [buildManualStepRow, APPROVAL_BEFORE_JOB_NOTE],
   'pre-rollout': [buildManualStepRow, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
   rollout: [buildManualStepRow, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
-  'confirm-traffic-increase': [buildChangedRow, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
-  'confirm-promotion': [buildChangedRow, GATE_WEBHOOK_NOTE],
+  'confirm-traffic-increase': [buildChangedBehaviourRow, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
+  'confirm-promotion': [buildChangedBehaviourRow, GATE_WEBHOOK_NOTE],
   'post-rollout': [
     buildManualStepRow,
     'Call it from a step after the release, using `if: always()` and the `status` output.',
@@ -47,7 +47,7 @@ const convertFlaggerWebhook = (hook: SourceField, canaryService: string): readon
   if (host === canaryService && port === servicePort) {
     const checks = [{ path, ...(body === undefined ? {} : { body }) }];
     return [
-      buildChangedRow(
+      buildChangedBehaviourRow(
         hook,
         'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.',
         { checks },

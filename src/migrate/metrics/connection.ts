@@ -1,7 +1,7 @@
 // Converts the settings for reaching a metrics provider: its address, headers and TLS verification.
 import { isFieldSet, isFieldTrue, readFieldText, type SourceField } from '../read/field.ts';
 import {
-  buildConvertedRow,
+  buildConvertedFieldRow,
   buildManualStepRow,
   type ConversionRow,
   mapFieldToConfig,
@@ -52,6 +52,6 @@ export const buildPrometheusHeadersRow = (field: SourceField): ConversionRow => 
  */
 export const convertSkipTlsVerification = (field: SourceField): readonly ConversionRow[] => {
   if (!isFieldSet(field)) return [];
-  if (!isFieldTrue(field)) return [buildConvertedRow(field, 'Disabled.')];
+  if (!isFieldTrue(field)) return [buildConvertedFieldRow(field, 'Disabled.')];
   return [buildManualStepRow(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
 };

@@ -48,42 +48,44 @@ const parseCounterRate = (node: QuerySyntaxNode, query: string): RatioTerm | nul
   return { offset: 0, scale: 1, part: { metric, matchers, wrapperText } };
 };
 
-const scaleRatioTerm = (term: RatioTerm, factor: number): RatioTerm => ({
+const multiplyRatioExpressionByConstant = (term: RatioTerm, factor: number): RatioTerm => ({
   ...term,
   offset: term.offset * factor,
   scale: term.scale * factor,
 });
 
-const combineRatioTerms = (left: RatioTerm, operator: string, right: RatioTerm): RatioTerm | null => {
+const applyOperatorToRatioExpressions = (left: RatioTerm, operator: string, right: RatioTerm): RatioTerm | null => {
   if (left.part !== undefined && right.part !== undefined) {
     const isRatio = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
     return isRatio ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
   }
   if (operator === '*')
-    return left.part === undefined ? scaleRatioTerm(right, left.offset) : scaleRatioTerm(left, right.offset);
+    return left.part === undefined
+      ? multiplyRatioExpressionByConstant(right, left.offset)
+      : multiplyRatioExpressionByConstant(left, right.offset);
   if (operator === '-' && left.part === undefined)
-    return { ...scaleRatioTerm(right, -1), offset: left.offset - right.offset };
+    return { ...multiplyRatioExpressionByConstant(right, -1), offset: left.offset - right.offset };
   return null;
 };
 
 /** Matches a guard against missing data or zero traffic, such as `or vector(0)` or `> 0`. */
 const NO_DATA_GUARD_PATTERN = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
 
-const parseRatioTerm = (node: QuerySyntaxNode | null, query: string): RatioTerm | null => {
+const parsePromqlRatioExpression = (node: QuerySyntaxNode | null, query: string): RatioTerm | null => {
   if (node === null) return null;
-  if (node.name === 'ParenExpr') return parseRatioTerm(node.firstChild, query);
+  if (node.name === 'ParenExpr') return parsePromqlRatioExpression(node.firstChild, query);
   if (node.name === 'AggregateExpr') return parseCounterRate(node, query);
   if (node.name === 'FunctionCall' && getSyntaxNodeText(node.firstChild, query) === 'scalar')
-    return parseRatioTerm(node.lastChild?.firstChild ?? null, query);
+    return parsePromqlRatioExpression(node.lastChild?.firstChild ?? null, query);
   const number = parseFiniteNumber(getSyntaxNodeText(node, query));
   if (number !== null) return { offset: number, scale: 0 };
   const { firstChild: first, lastChild: last } = node;
   if (node.name !== 'BinaryExpr' || first === null || last === null) return null;
-  const left = parseRatioTerm(first, query);
+  const left = parsePromqlRatioExpression(first, query);
   if (NO_DATA_GUARD_PATTERN.test(query.slice(first.to, node.to).replaceAll(' ', ''))) return left;
-  const right = parseRatioTerm(last, query);
+  const right = parsePromqlRatioExpression(last, query);
   if (left === null || right === null) return null;
-  return combineRatioTerms(left, query.slice(first.to, last.from).trim(), right);
+  return applyOperatorToRatioExpressions(left, query.slice(first.to, last.from).trim(), right);
 };
 
 const NEGATED_OPERATORS: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
@@ -105,7 +107,7 @@ const isRequestCounter = ({ metric, matchers }: Counter): boolean => {
  * null for any other query.
  */
 export const convertRatioToErrorCounters = (query: string, { min, max }: ThresholdRange): ConfigValues | null => {
-  const term = parseRatioTerm(parseRootExpression(query), query);
+  const term = parsePromqlRatioExpression(parseRootExpression(query), query);
   if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all)) return null;
   const { part, all, offset, scale } = term;
   const hasMatcher = ({ matchers }: Counter, matcher: SourceLabelMatcher): boolean =>

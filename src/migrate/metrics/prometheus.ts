@@ -1,6 +1,6 @@
 import { formatBacktickList } from '../../config/text/words.ts';
 import { problem } from '../../util/units.ts';
-import { buildChangedRow, buildConvertedRow, type ConfigValues, type ConversionRow } from '../row.ts';
+import { buildChangedBehaviourRow, buildConvertedFieldRow, type ConfigValues, type ConversionRow } from '../row.ts';
 import { convertRatioToErrorCounters } from './error-ratio.ts';
 import {
   isRangeSensitiveQuery,
@@ -23,7 +23,7 @@ import {
   getSyntaxNodeText,
   mergeCanaryAndStableQueries,
   type QuerySyntaxNode,
-  rewriteQueryForEitherVersion,
+  rewriteQueryWithVersionPlaceholders,
 } from './version-selectors.ts';
 
 /**
@@ -48,12 +48,12 @@ const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMet
   return metrics;
 };
 
-const withOriginalRangeIfNeeded = (query: string, range: string | undefined): string =>
+const restoreOriginalQueryRange = (query: string, range: string | undefined): string =>
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
 const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): ConversionRow => {
   const { name, field, limits, timingConfig, range, series } = metric;
-  const query = withOriginalRangeIfNeeded(sourceQuery, range);
+  const query = restoreOriginalQueryRange(sourceQuery, range);
   const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
   const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
     name,
@@ -62,10 +62,10 @@ const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Con
     ...timingConfig,
     ...buildDryRunConfig(metric),
   }));
-  if (isSingleSeries || series !== undefined) return buildConvertedRow(field, '`query`', { metrics });
+  if (isSingleSeries || series !== undefined) return buildConvertedFieldRow(field, '`query`', { metrics });
   const severalSeriesNote =
     'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
-  return buildChangedRow(field, severalSeriesNote, { metrics });
+  return buildChangedBehaviourRow(field, severalSeriesNote, { metrics });
 };
 
 const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null =>
@@ -100,13 +100,13 @@ const convertCanaryToStableRatio = (
     {
       name,
       language: 'promql',
-      query: withOriginalRangeIfNeeded(mergedQuery.query, range),
+      query: restoreOriginalQueryRange(mergedQuery.query, range),
       ...keys,
       ...timingConfig,
       ...buildDryRunConfig(metric),
     },
   ];
-  return buildChangedRow(
+  return buildChangedBehaviourRow(
     field,
     `The ratio of canary to stable is now ${formatBacktickList(Object.keys(keys))}, on one query for both versions.`,
     { metrics },
@@ -120,7 +120,7 @@ export const convertPrometheusMetric = (
   const { name, field, limits, series, appliesAfterFirstWeight } = metric;
   const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
   if (ratioRow !== null) return validateConvertedMetric([ratioRow], conversionContext);
-  const rewrittenQuery = rewriteQueryForEitherVersion(metric.query, conversionContext.names);
+  const rewrittenQuery = rewriteQueryWithVersionPlaceholders(metric.query, conversionContext.names);
   if (!rewrittenQuery.ok) return rewrittenQuery;
   const { query, replacedLabels, includedStable } = rewrittenQuery.value;
   if (
@@ -139,12 +139,12 @@ export const convertPrometheusMetric = (
   } else {
     const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
     const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
-    rows.push(buildChangedRow(field, text, { metrics }));
+    rows.push(buildChangedBehaviourRow(field, text, { metrics }));
   }
   if (replacedLabels.length > 0) {
     const text = `The query now selects each version by pod or workload instead of ${formatBacktickList(replacedLabels)}. The plan checks that your series have that label.`;
-    rows.push(buildChangedRow(field, text));
+    rows.push(buildChangedBehaviourRow(field, text));
   }
-  if (includedStable) rows.push(buildChangedRow(field, NARROWED_TO_CANARY_NOTE));
+  if (includedStable) rows.push(buildChangedBehaviourRow(field, NARROWED_TO_CANARY_NOTE));
   return validateConvertedMetric(rows, conversionContext);
 };

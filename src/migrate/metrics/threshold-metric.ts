@@ -1,10 +1,10 @@
 // Holds the types and helpers that the conversions for all metrics providers share.
 import { ok, problem, type Result } from '../../util/units.ts';
 import { validateGeneratedConfig } from '../print/check.ts';
-import { mergeRowsIntoConfig } from '../print/merge-rows.ts';
+import { mergeConversionRowsIntoConfig } from '../print/merge-rows.ts';
 import type { SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
-import { buildManualStepRow, type ConfigValues, type ConversionRow, markRowAsRemark } from '../row.ts';
+import { buildManualStepRow, type ConfigValues, type ConversionRow, markConversionRowAsRemark } from '../row.ts';
 import { convertPrometheusAddress } from './connection.ts';
 import type { CanaryIdentifiers } from './version-selectors.ts';
 
@@ -56,7 +56,7 @@ export const validateConvertedMetric = (
   rows: readonly ConversionRow[],
   { migrationContext, names }: MetricConversionContext,
 ): MetricConversion => {
-  const { config, inputs } = mergeRowsIntoConfig(rows);
+  const { config, inputs } = mergeConversionRowsIntoConfig(rows);
   const baseConfig = { deployment: names.deployment, prometheus: 'https://example.com' };
   const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, migrationContext.catalogue).issues;
   return issue === undefined ? ok(rows) : problem(issue.message);
@@ -72,17 +72,17 @@ export const buildSkippedMetricRow = (field: SourceField, name: string, why: str
  * Adds `preset: auto` if no metric or check could be converted, so that a release does not lose its analysis. `address`
  * is the Prometheus URL to use if none is configured yet.
  */
-export const withFallbackPreset = (
+export const withFallbackMetricsPreset = (
   field: SourceField,
   rows: readonly ConversionRow[],
   address = '',
 ): readonly ConversionRow[] => {
-  const { config, inputs } = mergeRowsIntoConfig(rows);
+  const { config, inputs } = mergeConversionRowsIntoConfig(rows);
   if ('metrics' in config || 'checks' in config) return rows;
   const text =
     'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
   const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
   const fallbackRows = [buildManualStepRow(field, text, { metrics: [{ preset: 'auto' }] })];
   if (!hasAddress) fallbackRows.push(convertPrometheusAddress(field, address));
-  return [...rows, ...fallbackRows.map(markRowAsRemark)];
+  return [...rows, ...fallbackRows.map(markConversionRowAsRemark)];
 };

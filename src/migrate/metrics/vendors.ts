@@ -4,10 +4,10 @@ import { formatBacktickList } from '../../config/text/words.ts';
 import { problem } from '../../util/units.ts';
 import { getOwnProperty, type SourceField } from '../read/field.ts';
 import {
-  buildChangedRow,
+  buildChangedBehaviourRow,
   buildManualStepRow,
   type ConversionRow,
-  markRowAsRemark,
+  markConversionRowAsRemark,
   type StepInputValues,
   toActionsExpression,
 } from '../row.ts';
@@ -165,11 +165,11 @@ export const convertVendorMetric = (
     metric.query.includes(name),
   );
   const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
-  const rows: ConversionRow[] = [{ ...buildChangedRow(metric.field, text, { metrics }), inputs }];
-  if (includedStable) rows.push(buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE));
+  const rows: ConversionRow[] = [{ ...buildChangedBehaviourRow(metric.field, text, { metrics }), inputs }];
+  if (includedStable) rows.push(buildChangedBehaviourRow(metric.field, NARROWED_TO_CANARY_NOTE));
   if (secrets.length > 0) {
     const secretsNote = `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`;
-    rows.push(markRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
+    rows.push(markConversionRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
   }
   return validateConvertedMetric(rows, conversionContext);
 };

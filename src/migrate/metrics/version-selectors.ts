@@ -89,7 +89,7 @@ const replaceNameInLabelValue = (value: string, name: string, replacement: strin
  * True if a PromQL label value starts with the name. For the name `checkout`, `old-checkout` does not count, because it
  * is a different workload. Only an anchor, a wildcard or the namespace that a proxy adds may precede the name.
  */
-const startsWithWholeName = (value: string, name: string): boolean =>
+const labelValueStartsWithName = (value: string, name: string): boolean =>
   /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(replaceNameInLabelValue(value, name, '@') ?? '');
 
 const buildPodLabelMatcher = (metric: string): string | null => {
@@ -109,7 +109,7 @@ const rewriteServiceMatcher = (
   names: CanaryIdentifiers,
 ): string | null => {
   const [value] = names.services
-    .filter((name) => PROXY_METRIC_PATTERN.test(metric) || startsWithWholeName(matcher.value, name))
+    .filter((name) => PROXY_METRIC_PATTERN.test(metric) || labelValueStartsWithName(matcher.value, name))
     .toSorted((a, b) => b.length - a.length)
     .flatMap((name) => replaceNameInLabelValue(matcher.value, name, '{{service}}') ?? []);
   // ingress-nginx counts the canary's requests under stable's Service, so a matcher on the Service's name cannot
@@ -127,7 +127,7 @@ const rewriteServiceMatcher = (
  * Rewrites a label matcher with placeholders, so that it works for either version. Returns null if the matcher does not
  * select a version.
  */
-const rewriteMatcherForEitherVersion = (
+const rewriteLabelMatcherWithPlaceholders = (
   matcher: SourceLabelMatcher,
   metric: string,
   names: CanaryIdentifiers,
@@ -139,7 +139,9 @@ const rewriteMatcherForEitherVersion = (
     value.replace(/^(?:\^|\.\*)|(?:\$|-?\.[*+])$/g, ''),
   );
   if (POD_LABEL_PATTERN.test(label))
-    return hasHash || namesWorkload || startsWithWholeName(value, names.deployment) ? `${label}=~"{{pods}}"` : null;
+    return hasHash || namesWorkload || labelValueStartsWithName(value, names.deployment)
+      ? `${label}=~"{{pods}}"`
+      : null;
   if (hasHash || names.labels[label] === value) return buildPodLabelMatcher(metric);
   const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
   if (podValue !== null) return formatSourceLabelMatcher({ ...matcher, value: podValue });
@@ -216,7 +218,7 @@ const selectsStableSeries = (
  * Rewrites a Flagger or Argo Rollouts query so that it works for either version, by replacing the canary's names with
  * placeholders.
  */
-export const rewriteQueryForEitherVersion = (
+export const rewriteQueryWithVersionPlaceholders = (
   sourceQuery: string,
   names: CanaryIdentifiers,
 ): Result<VersionNeutralQuery, string> => {
@@ -226,7 +228,7 @@ export const rewriteQueryForEitherVersion = (
     return {
       ...matcher,
       node,
-      replacement: rewriteMatcherForEitherVersion(
+      replacement: rewriteLabelMatcherWithPlaceholders(
         matcher,
         getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text),
         names,
@@ -266,7 +268,7 @@ export const mergeCanaryAndStableQueries = (
   stable: string,
   names: CanaryIdentifiers,
 ): VersionNeutralQuery | null => {
-  const canaryQuery = rewriteQueryForEitherVersion(canary, names);
+  const canaryQuery = rewriteQueryWithVersionPlaceholders(canary, names);
   if (!canaryQuery.ok || canaryQuery.value.includedStable) return null;
   const stableAsCanary = [
     stable.replaceAll(STABLE_HASH_PLACEHOLDER, CANARY_HASH_PLACEHOLDER),

@@ -22,7 +22,7 @@ export interface ValidatedRows {
   readonly warnings: readonly string[];
 }
 
-const getRowSettings = (row: ConversionRow): ConfigValues => ({ ...row.config, ...row.inputs });
+const getConversionRowSettings = (row: ConversionRow): ConfigValues => ({ ...row.config, ...row.inputs });
 
 const toManualStepRow = (row: ConversionRow, text: string): ConversionRow => ({
   ...row,
@@ -37,7 +37,7 @@ const toManualStepRow = (row: ConversionRow, text: string): ConversionRow => ({
 const withoutConflictingSettings = (rows: readonly ConversionRow[]): readonly ConversionRow[] => {
   const firstValues = new Map<string, Json>();
   return rows.map((row) => {
-    const scalarEntries = Object.entries(getRowSettings(row)).filter(([, value]) => !Array.isArray(value));
+    const scalarEntries = Object.entries(getConversionRowSettings(row)).filter(([, value]) => !Array.isArray(value));
     const conflictingKeys = scalarEntries
       .filter(([key, value]) => (firstValues.get(key) ?? value) !== value)
       .map(([key]) => key);
@@ -63,7 +63,7 @@ const withSingleRouter = (rows: readonly ConversionRow[], { routeKinds }: Adapte
   return rows.map((row) => ((findRowRouter(row) ?? firstRouter) === firstRouter ? row : toManualStepRow(row, text)));
 };
 
-const withUniqueItemNames = (items: readonly Json[]): readonly Json[] => {
+const appendSuffixToDuplicateNames = (items: readonly Json[]): readonly Json[] => {
   const names = items.map((item) => asString(asRecord(item)['name']));
   return items.map((item, index) => {
     const duplicateCount = names.slice(0, index).filter((name) => name !== null && name === names[index]).length;
@@ -75,7 +75,7 @@ const mergeSettingValues = (values: readonly Json[]): Json => {
   if (!Array.isArray(values[0])) return values[0] ?? null;
   const allItems = (values as readonly (readonly Json[])[]).flat();
   const items = [...new Map(allItems.map((item) => [toCanonicalJson(item), item])).values()];
-  return items.length === 1 && typeof items[0] === 'string' ? items[0] : withUniqueItemNames(items);
+  return items.length === 1 && typeof items[0] === 'string' ? items[0] : appendSuffixToDuplicateNames(items);
 };
 
 /** Merges the settings, and sorts them in the order in which the inputs are documented. */
@@ -96,7 +96,7 @@ const withoutMetricLanguage = (config: ConfigValues): ConfigValues => {
   return { ...config, metrics: metrics.map(({ language: _, ...metric }) => metric) };
 };
 
-export const mergeRowsIntoConfig = (rows: readonly ConversionRow[]): MergedSettings => {
+export const mergeConversionRowsIntoConfig = (rows: readonly ConversionRow[]): MergedSettings => {
   const config = mergeSettings(rows.map((row) => row.config ?? {}));
   const inputs = mergeSettings(rows.map((row) => row.inputs ?? {})) as StepInputValues;
   const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
@@ -122,19 +122,19 @@ const ESSENTIAL_SETTINGS = ['deployment', 'image', 'metrics', 'steps', 'strategy
  * Merges the settings of the migration report's rows, and keeps those that pass validation. A row with an invalid
  * setting becomes a manual step that reports the error.
  */
-export const mergeAndValidateRows = (
+export const mergeAndValidateConvertedSettings = (
   sourceRows: readonly ConversionRow[],
   catalogue: AdapterCatalog,
 ): ValidatedRows => {
   const rows = withSingleRouter(withoutConflictingSettings(sourceRows), catalogue);
-  const settings = mergeRowsIntoConfig(rows);
-  if (!rows.some((row) => 'deployment' in getRowSettings(row))) return { rows, settings: null, warnings: [] };
+  const settings = mergeConversionRowsIntoConfig(rows);
+  if (!rows.some((row) => 'deployment' in getConversionRowSettings(row))) return { rows, settings: null, warnings: [] };
   const { issues, warnings } = validateGeneratedConfig(settings.config, settings.inputs, catalogue);
   const [issue] = issues;
   if (issue === undefined) return { rows, settings, warnings };
   const key = getFindingSettingName(issue);
   const text = `The converted \`${key}\` would be invalid. ${issue.message}.`;
-  const setsInvalidKey = (row: ConversionRow): boolean => key in getRowSettings(row);
+  const setsInvalidKey = (row: ConversionRow): boolean => key in getConversionRowSettings(row);
   if (!rows.some(setsInvalidKey))
     return {
       rows: [...rows, ...rows.slice(0, 1).map((row) => toManualStepRow(row, text))],
@@ -143,5 +143,5 @@ export const mergeAndValidateRows = (
     };
   const remainingRows = rows.map((row) => (setsInvalidKey(row) ? toManualStepRow(row, `Not converted. ${text}`) : row));
   if (ESSENTIAL_SETTINGS.includes(key)) return { rows: remainingRows, settings: null, warnings: [] };
-  return mergeAndValidateRows(remainingRows, catalogue);
+  return mergeAndValidateConvertedSettings(remainingRows, catalogue);
 };

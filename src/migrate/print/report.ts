@@ -30,26 +30,26 @@ const formatMarkdownTable = (rows: readonly (readonly string[])[]): string =>
 const needsControllerCutover = ({ tool, files }: ConvertedRelease): boolean =>
   files.length > 0 && ['Flagger', 'Argo Rollouts'].includes(tool);
 
-const formatRowLocation = ({ field }: ConversionRow): string =>
+const formatConversionRowSourceLocation = ({ field }: ConversionRow): string =>
   `${toMarkdownInlineCode(formatFieldLocation(field))} ${toMarkdownInlineCode(formatSourceFieldPath(field).replace(/^spec\./, ''))}`;
 
 /**
  * Groups the migration report's rows of one status by their note, in file order. Fields with the same note share one
  * table row.
  */
-const groupRowsByNote = (
+const groupConversionRowsByNote = (
   rows: readonly ConversionRow[],
   status: ConversionStatus,
 ): readonly (readonly [note: string, places: readonly string[]])[] => {
   const locationsWithNotes = new Set(
-    status === 'carried' ? rows.filter((row) => row.status !== status).map(formatRowLocation) : [],
+    status === 'carried' ? rows.filter((row) => row.status !== status).map(formatConversionRowSourceLocation) : [],
   );
   const sortedRows = rows
-    .filter((row) => row.status === status && !locationsWithNotes.has(formatRowLocation(row)))
+    .filter((row) => row.status === status && !locationsWithNotes.has(formatConversionRowSourceLocation(row)))
     .sort((a, b) => formatFieldLocation(a.field).localeCompare(formatFieldLocation(b.field), 'en', { numeric: true }));
   return [...Map.groupBy(sortedRows, (row) => row.text)].map(([note, noteRows]) => [
     note,
-    [...new Set(noteRows.map(formatRowLocation))],
+    [...new Set(noteRows.map(formatConversionRowSourceLocation))],
   ]);
 };
 
@@ -57,12 +57,12 @@ const groupRowsByNote = (
  * Renders the migration report's rows of one status as a table, or as indented lines for the log. Returns null if there
  * are none.
  */
-const renderRowsWithStatus = (
+const renderConversionRowsWithStatus = (
   rows: readonly ConversionRow[],
   status: ConversionStatus,
   isForLog: boolean,
 ): string | null => {
-  const groups = groupRowsByNote(rows, status);
+  const groups = groupConversionRowsByNote(rows, status);
   if (groups.length === 0) return null;
   if (isForLog) return groups.map(([note, places]) => `${places.join('\n')}\n    ${toMarkdownProse(note)}`).join('\n');
   return formatMarkdownTable([
@@ -74,11 +74,11 @@ const renderRowsWithStatus = (
 const renderConversionTables = ({ rows }: ConvertedRelease, isForLog: boolean): readonly string[] => {
   const blocks: string[] = [];
   for (const [status, title] of SECTION_TITLES) {
-    const table = renderRowsWithStatus(rows, status, isForLog);
+    const table = renderConversionRowsWithStatus(rows, status, isForLog);
     if (table !== null) blocks.push(`#### ${title}`, table);
   }
   if (isForLog) return blocks;
-  const convertedTable = renderRowsWithStatus(rows, 'carried', isForLog);
+  const convertedTable = renderConversionRowsWithStatus(rows, 'carried', isForLog);
   if (convertedTable !== null) blocks.push(`<details><summary>Converted</summary>\n\n${convertedTable}\n\n</details>`);
   return blocks;
 };
@@ -120,7 +120,10 @@ const formatCountWithNoun = (count: number, noun: string): string => `${count} $
 
 export const formatMigrationHeadline = ({ migrations }: MigrationResult): string => {
   const convertedReleases = migrations.filter(({ files }) => files.length > 0);
-  const manualStepCount = convertedReleases.reduce((sum, { rows }) => sum + groupRowsByNote(rows, 'by-hand').length, 0);
+  const manualStepCount = convertedReleases.reduce(
+    (sum, { rows }) => sum + groupConversionRowsByNote(rows, 'by-hand').length,
+    0,
+  );
   const countPrefix = convertedReleases.length === migrations.length ? '' : `${convertedReleases.length} of `;
   return `${countPrefix}${formatCountWithNoun(migrations.length, 'release')} converted, with ${formatCountWithNoun(manualStepCount, 'manual step')}. Nothing was changed`;
 };

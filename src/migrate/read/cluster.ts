@@ -79,7 +79,7 @@ const listReferencedNamespaces = (canary: SourceObject): readonly string[] => {
     .map((reference) => readFieldText(reference, 'namespace') || (canary.namespace ?? ''));
 };
 
-const flattenListedSources = (listings: readonly KindListing[]): readonly SourceObject[] =>
+const flattenListedObjects = (listings: readonly KindListing[]): readonly SourceObject[] =>
   listings.flatMap(({ sources }) => sources);
 
 const describeFailedListings = (listings: readonly KindListing[]): readonly SkippedSource[] => {
@@ -94,7 +94,7 @@ const describeFailedListings = (listings: readonly KindListing[]): readonly Skip
  * Reads the analysis templates, workloads and routes that the Canaries and Rollouts need. Namespaces are read one at a
  * time, because a cluster may have hundreds.
  */
-const readRelatedObjects = async (
+const readObjectsReferencedByReleases = async (
   releases: readonly SourceObject[],
   routes: readonly ResourceKind[],
   list: ListKinds,
@@ -122,7 +122,7 @@ const readRelatedObjects = async (
     ({ namespace }) => namespace,
   );
   return {
-    sources: flattenListedSources([...templates, ...cutoverListings, ...controller]),
+    sources: flattenListedObjects([...templates, ...cutoverListings, ...controller]),
     skipped: describeFailedListings(templates),
     unlistedByNamespace: new Map(
       [...failedByNamespace].map(([namespace, listings]) => [namespace, listings.map(({ resource }) => resource)]),
@@ -158,10 +158,10 @@ export const readMigrationSourcesFromCluster = async (
     signal,
   );
   const releaseListings = await list(RELEASE_KINDS, namespace);
-  const releases = flattenListedSources(releaseListings);
+  const releases = flattenListedObjects(releaseListings);
   const [problem] = releaseListings.flatMap((listing) => listing.problem ?? []);
   if (releases.length === 0 && problem !== undefined) return problem;
-  const relatedObjects = await readRelatedObjects(releases, routes, list);
+  const relatedObjects = await readObjectsReferencedByReleases(releases, routes, list);
   return {
     kind: 'ok',
     value: {

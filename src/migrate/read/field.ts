@@ -77,7 +77,7 @@ export const readFieldDuration = (field: SourceField, ...path: SourceFieldPath):
 export const formatSourceFieldPath = ({ path }: SourceField): string => path.reduce<string>(appendKeyPath, '');
 
 /** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
-export const formatSourceTitle = ({ type, namespace, name }: SourceObject): string =>
+export const formatSourceKindAndName = ({ type, namespace, name }: SourceObject): string =>
   `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
 
 /**
@@ -85,4 +85,4 @@ export const formatSourceTitle = ({ type, namespace, name }: SourceObject): stri
  * and name are used.
  */
 export const formatFieldLocation = ({ source, path }: SourceField): string =>
-  source.file === null ? formatSourceTitle(source) : `${source.file}:${source.findLine(path) ?? 1}`;
+  source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;

@@ -1,7 +1,7 @@
 import type { ConfigFile } from '../../config/file.ts';
 import { findMapEntry, parseYaml, type Tree, toPlainData } from '../../config/text/tree.ts';
 import { listDocumentObjects } from '../../kube/manifests/lists.ts';
-import { readSingleDocument } from '../../kube/manifests/read.ts';
+import { readSingleManifestDocument } from '../../kube/manifests/read.ts';
 import { type DocumentText, splitManifestDocuments } from '../../kube/manifests/split.ts';
 import { getApiGroup, type ResourceKind } from '../../kube/objects/objects.ts';
 import { asRecord, asString } from '../../util/shape.ts';
@@ -88,7 +88,7 @@ const WORKFLOW_KEY_PATTERN = /^["']?(?:jobs|runs)["']?\s*:/m;
 const RENDER_TEMPLATE_ADVICE =
   'This is a template. Render it first, for example with `helm template`, and pass the output in `from`';
 
-const isRelevantDocument = (text: string): boolean =>
+const mayContainMigrationSource = (text: string): boolean =>
   CONVERTIBLE_SOURCE_PATTERN.test(text) || SUPPORTING_KIND_PATTERN.test(text);
 
 export const createSourceObject = (
@@ -140,12 +140,12 @@ const parseWorkflowDocument = (file: string, text: string): Result<ParsedDocumen
  * Manifests are parsed as kubectl parses them, because Flagger and Argo Rollouts act on the values that kubectl sent.
  */
 const parseManifestDocument = (source: DocumentText): Result<ParsedDocument, ParseError> => {
-  const document = readSingleDocument({ ...source, line: 1 });
+  const document = readSingleManifestDocument({ ...source, line: 1 });
   if (!document.ok) return problem({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
   return ok({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
 };
 
-const readDocumentSources = (file: string, source: DocumentText): SourceReadResult => {
+const parseMigrationSourcesFromYamlDocument = (file: string, source: DocumentText): SourceReadResult => {
   const { text } = source;
   const lineOffset = source.line - 1;
   const uncommentedText = text.replace(/^[ \t]*#.*$/gm, '');
@@ -153,7 +153,8 @@ const readDocumentSources = (file: string, source: DocumentText): SourceReadResu
     sources: [],
     skipped: CONVERTIBLE_SOURCE_PATTERN.test(uncommentedText) ? [{ place: `${file}:${lineOffset + line}`, why }] : [],
   });
-  if (!isRelevantDocument(uncommentedText) || CRD_PATTERN.test(uncommentedText)) return { sources: [], skipped: [] };
+  if (!mayContainMigrationSource(uncommentedText) || CRD_PATTERN.test(uncommentedText))
+    return { sources: [], skipped: [] };
   if (HELM_TEMPLATE_PATTERN.test(uncommentedText))
     return skip(
       uncommentedText.slice(0, uncommentedText.search(HELM_TEMPLATE_PATTERN)).split('\n').length,
@@ -180,7 +181,9 @@ export const mergeSourceReadResults = (results: readonly SourceReadResult[]): So
 
 /** Parses each YAML document separately, so that an error in an unrelated document does not hide the others. */
 export const readSourcesFromFile = ({ path, text }: ConfigFile): SourceReadResult =>
-  mergeSourceReadResults(splitManifestDocuments(text).map((document) => readDocumentSources(path, document)));
+  mergeSourceReadResults(
+    splitManifestDocuments(text).map((document) => parseMigrationSourcesFromYamlDocument(path, document)),
+  );
 
 export const isSourceOfKind = (source: SourceObject, ...kinds: readonly ResourceKind[]): boolean =>
   kinds.some((kind) => source.type === formatKindWithGroup(kind));

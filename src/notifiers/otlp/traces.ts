@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import {
-  formatDeploymentPath,
+  formatQualifiedDeploymentName,
   getReleaseStartTime,
   isFinalOrHaltedEvent,
   type Notification,
@@ -79,7 +79,7 @@ const buildTimelineSpan = (
  * Builds the rollout's root span, and a child span with its outcome. If the rollout halts, its root span ends there,
  * because a span can be exported only once. Finishing the rollout later adds only another outcome span.
  */
-const buildRootAndVerdictSpans = (
+const buildRootAndOutcomeTraceSpans = (
   notification: Notification,
   { key, kind, at, text }: ReleaseEvent,
 ): readonly Span[] => {
@@ -99,7 +99,7 @@ const buildRootAndVerdictSpans = (
       ...commonFields,
       key: ROOT_SPAN_KEY,
       parent: null,
-      name: `rollout ${formatDeploymentPath(facts)}`,
+      name: `rollout ${formatQualifiedDeploymentName(facts)}`,
       from: getReleaseStartTime(notification),
     },
     { ...commonFields, key, parent: ROOT_SPAN_KEY, name: `verdict: ${kind}`, from: at },
@@ -148,7 +148,7 @@ const createTraceNotifier =
     memos.set('parent', parent);
     const finalSpans = moments
       .filter(isFinalOrHaltedEvent)
-      .flatMap((end) => buildRootAndVerdictSpans(notification, end))
+      .flatMap((end) => buildRootAndOutcomeTraceSpans(notification, end))
       .filter(({ key }) => !memos.has(key));
     const spans = [
       ...timeline.slice(Number(notes.get('sent') ?? 0)).map((timelineSpan) => buildTimelineSpan(facts, timelineSpan)),

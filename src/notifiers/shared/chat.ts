@@ -54,7 +54,7 @@ const buildThreadReply = ({ headline, facts }: Notification): ChatMessage => ({
   calls: true,
 });
 
-const editMessageIfChanged = async (
+const editChatMessageIfChanged = async (
   chat: ChatClient,
   messageId: string,
   { headline, blocks }: Notification,
@@ -85,7 +85,7 @@ export const createChatNotifier =
       // The chat message's edit and the reply are sent concurrently, because an ending job has no time for two slow
       // responses in a row. A failure of one request must not prevent the other.
       const requests = [
-        editMessageIfChanged(chat, messageId, notification, outbox),
+        editChatMessageIfChanged(chat, messageId, notification, outbox),
         latestEvent.calls ? outbox.sendOnce(latestEvent.key, sendReply) : null,
       ];
       await Promise.allSettled(requests);
@@ -105,7 +105,7 @@ const TRUNCATION_NOTICE: NotificationBlock = {
 };
 
 /** Builds a payload of at most `maxBytes`, by removing lines from the end of the message until it fits. */
-export const buildPayloadWithinSize = <Payload>(
+export const buildChatPayloadWithinSizeLimit = <Payload>(
   message: ChatMessage,
   maxBytes: number,
   buildPayload: (message: ChatMessage) => Payload,

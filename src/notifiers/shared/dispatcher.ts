@@ -36,7 +36,7 @@ export interface DeliveryContext {
 /** The maximum time that the final notifications of all targets may add to a job. */
 const FINAL_DELIVERY_TIMEOUT_MS: Ms = 5_000;
 
-const createDeliveryChannels = (
+const createQueuePerNotificationTarget = (
   { receivers, http, clock, ...context }: DeliveryContext,
   savedState: NotifierState,
   signal: AbortSignal,
@@ -52,7 +52,7 @@ const createDeliveryChannels = (
       notify,
       outbox,
       reportFailure: warnUndelivered,
-      queue: createDeliveryQueue(clock, signal, warnUndelivered),
+      queue: createNotificationQueue(clock, signal, warnUndelivered),
     };
   });
 
@@ -63,7 +63,7 @@ export const createNotificationDispatcher = (
 ): NotificationDispatcher => {
   const { clock } = context;
   const stopController = new AbortController();
-  const channels = createDeliveryChannels(context, savedState, stopController.signal);
+  const channels = createQueuePerNotificationTarget(context, savedState, stopController.signal);
   let timeline = initialTimeline;
   let deadline: Ms | null = null;
   return {
@@ -140,7 +140,7 @@ interface QueueState {
   running: Promise<void> | null;
 }
 
-const attemptDelivery = async (
+const attemptNotificationDelivery = async (
   state: QueueState,
   deliver: () => Promise<void>,
   clock: Clock,
@@ -165,7 +165,7 @@ const attemptDelivery = async (
   }
 };
 
-const createDeliveryQueue = (
+const createNotificationQueue = (
   clock: Clock,
   stopSignal: AbortSignal,
   warnUndelivered: (reason: string) => void,
@@ -186,7 +186,7 @@ const createDeliveryQueue = (
       const nextAttemptAt = Math.max(state.pausedUntil, state.rateLimitedUntil);
       if (state.until !== null && nextAttemptAt >= state.until) break;
       state.wake = new AbortController();
-      if (nextAttemptAt <= clock.now()) await attemptDelivery(state, state.next, clock, warnUndelivered);
+      if (nextAttemptAt <= clock.now()) await attemptNotificationDelivery(state, state.next, clock, warnUndelivered);
       else
         await clock.sleepUntil(nextAttemptAt, AbortSignal.any([stopSignal, state.wake.signal])).catch(() => undefined);
     }

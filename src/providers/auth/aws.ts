@@ -4,7 +4,7 @@ import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import {
   type AuthDependencies,
   buildFormPostRequest,
-  buildOidcTrustAdvice,
+  buildOidcTrustPolicyAdvice,
   type CloudCredentials,
   fetchJobOidcToken,
   fetchLoginResponseBody,
@@ -61,7 +61,7 @@ const assumeRoleWithWebIdentity = async (
     DurationSeconds: String(HOUR_MS / 1000),
     WebIdentityToken: token.value,
   });
-  const response = await fetchLoginResponseBody(deps, request, buildOidcTrustAdvice('the role', token.value));
+  const response = await fetchLoginResponseBody(deps, request, buildOidcTrustPolicyAdvice('the role', token.value));
   if (!response.ok) return response;
   const [id, secret, session] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
     findXmlElementText(response.value, name),
@@ -94,7 +94,7 @@ const fetchAssumedRoleArn = async (
   return name === undefined ? null : `arn:${partition}:iam::${account}:role/${name}`;
 };
 
-const buildSetRoleAdvice = ({ input }: RegionalAuth): string =>
+const buildConfigureIamRoleAdvice = ({ input }: RegionalAuth): string =>
   `set \`${input}: aws role=ARN\` and give the job \`permissions: id-token: write\``;
 
 const estimateCredentialExpiry = (
@@ -103,7 +103,7 @@ const estimateCredentialExpiry = (
   startedAt: Ms,
 ): NonNullable<CloudCredentials['end']> => {
   const statedExpiry = auth.expiresAt ?? Date.parse(readEnvVariable(deps, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
-  const advice = `${buildSetRoleAdvice(auth)}, so that the credentials are refreshed`;
+  const advice = `${buildConfigureIamRoleAdvice(auth)}, so that the credentials are refreshed`;
   return Number.isNaN(statedExpiry)
     ? { at: startedAt + HOUR_MS, isKnown: false, advice: `${advice}. Or set their expiry with \`expires=TIME\`` }
     : { at: statedExpiry, isKnown: true, advice };
@@ -113,7 +113,7 @@ const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependenc
   const [role, file] = [readEnvVariable(deps, 'AWS_ROLE_ARN'), readEnvVariable(deps, 'AWS_WEB_IDENTITY_TOKEN_FILE')];
   if (role === null)
     return problem(
-      `the job has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${buildSetRoleAdvice(auth)}`,
+      `the job has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${buildConfigureIamRoleAdvice(auth)}`,
     );
   return assumeRoleWithWebIdentity(
     auth,

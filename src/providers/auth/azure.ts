@@ -5,7 +5,7 @@ import { ok, problem, type Result } from '../../util/units.ts';
 import {
   type AuthDependencies,
   buildFormPostRequest,
-  buildOidcTrustAdvice,
+  buildOidcTrustPolicyAdvice,
   createBearerCredentials,
   fetchAccessToken,
   fetchJobOidcToken,
@@ -88,7 +88,7 @@ const getAzureClientCredential = async (
       client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
       client_assertion: token.value,
     },
-    advice: buildOidcTrustAdvice('a federated credential of the client', token.value),
+    advice: buildOidcTrustPolicyAdvice('a federated credential of the client', token.value),
     isDefaultAudience: file === null && (auth.audience ?? loginAudience) === null,
   });
 };

@@ -167,7 +167,7 @@ export const readOidcTokenFile = (
  * Builds the advice for a rejected OIDC login, which quotes the token's subject and audience. The usual cause is that
  * the cloud trusts a different subject, for example because a job's `environment` changes it.
  */
-export const buildOidcTrustAdvice = (trustingParty: string, token: string): string => {
+export const buildOidcTrustPolicyAdvice = (trustingParty: string, token: string): string => {
   const { sub, aud } = readJwtClaims(token);
   return `check that ${trustingParty} trusts the subject \`${extractResponseErrorText(String(sub))}\` with the audience \`${extractResponseErrorText(String(aud))}\``;
 };

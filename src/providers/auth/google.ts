@@ -7,7 +7,7 @@ import {
   type AuthDependencies,
   type AuthRequest,
   buildFormPostRequest,
-  buildOidcTrustAdvice,
+  buildOidcTrustPolicyAdvice,
   createBearerCredentials,
   fetchAccessToken,
   fetchJobOidcToken,
@@ -52,7 +52,7 @@ const exchangeOidcForGoogleToken = async (
   const result = await fetchAccessToken(
     deps,
     request,
-    buildOidcTrustAdvice('the workload identity provider', token.value),
+    buildOidcTrustPolicyAdvice('the workload identity provider', token.value),
   );
   return result.ok && auth.serviceAccount !== null ? impersonateServiceAccount(auth, deps, result.value) : result;
 };

@@ -50,7 +50,10 @@ const withDefaultHeaders = (userHeaders: Headers, body: string | null): Headers 
   return [...userHeaders, ...defaults.filter(([name]) => !userHeaders.some(createHeaderNameMatcher(name)))];
 };
 
-const withCohortHeader = (headers: Headers, { cohort }: LoadTarget & { readonly kind: 'url' }): Headers => {
+const withCanaryRoutingHeaderOrCookie = (
+  headers: Headers,
+  { cohort }: LoadTarget & { readonly kind: 'url' },
+): Headers => {
   if (cohort === null) return headers;
   if (cohort.kind === 'header') return [...headers, [cohort.name, cohort.value]];
   const cookies = [
@@ -123,7 +126,7 @@ export const createLoadSender = (
     const headers = withDefaultHeaders(load.hasHeaders ? (jobSpec?.headers ?? []) : [], body);
     const request = { ...plannedRequest, headers, body };
     if (target.kind === 'pod') return sendLoadRequestToPod(cluster, target, request, signal);
-    const cohortRequest = { ...request, headers: withCohortHeader(headers, target) };
+    const cohortRequest = { ...request, headers: withCanaryRoutingHeaderOrCookie(headers, target) };
     return sendLoadRequestToUrl(http, jobSpec?.url ?? '', cohortRequest, signal);
   },
 });

@@ -8,7 +8,7 @@ import { GRPC_ERROR_PATTERNS, HTTP_ERROR_PATTERN } from '../../promql/statuses.t
 const SERVICE_MATCHERS = 'destination_service_namespace="{{namespace}}", destination_service_name="{{service}}"';
 const WORKLOAD_MATCHERS = 'destination_workload_namespace="{{namespace}}", destination_workload="{{deployment}}"';
 
-const buildIstioVariant = (
+const buildIstioPresetQueries = (
   calls: 'http' | 'grpc',
   reporter: 'source' | 'waypoint' | 'destination',
   destination: string,
@@ -34,18 +34,18 @@ const buildIstioVariant = (
  * `source`, and also count requests that never reached a pod. Each alternative uses a single reporter, because requests
  * would otherwise be counted twice.
  */
-const listIstioVariants = (calls: 'http' | 'grpc'): readonly PresetVariant[] => [
-  buildIstioVariant(calls, 'source', SERVICE_MATCHERS),
-  buildIstioVariant(calls, 'waypoint', SERVICE_MATCHERS),
-  buildIstioVariant(calls, 'source', WORKLOAD_MATCHERS),
-  buildIstioVariant(calls, 'destination', WORKLOAD_MATCHERS),
+const listIstioQueryAlternatives = (calls: 'http' | 'grpc'): readonly PresetVariant[] => [
+  buildIstioPresetQueries(calls, 'source', SERVICE_MATCHERS),
+  buildIstioPresetQueries(calls, 'waypoint', SERVICE_MATCHERS),
+  buildIstioPresetQueries(calls, 'source', WORKLOAD_MATCHERS),
+  buildIstioPresetQueries(calls, 'destination', WORKLOAD_MATCHERS),
 ];
 
 export const istioPreset: Preset = {
   name: 'istio',
   title: 'Istio: gateways, sidecars and waypoints',
   kind: 'router',
-  variants: [...listIstioVariants('http'), ...listIstioVariants('grpc')],
+  variants: [...listIstioQueryAlternatives('http'), ...listIstioQueryAlternatives('grpc')],
   blended: null,
   advice: 'The gateway, the clients or the pods must run an Istio proxy that Prometheus scrapes.',
 };

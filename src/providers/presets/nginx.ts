@@ -31,7 +31,7 @@ const buildNginxSelectors = (versionMatchers: string): PresetSelectors => {
  * canary's upstream, and is empty for stable (rootfs/etc/nginx/lua/monitor.lua). The canary has no series before its
  * first request.
  */
-const buildNginxVariant = (namespaceLabel: string, serviceLabel: string): PresetVariant => ({
+const buildNginxPresetQueries = (namespaceLabel: string, serviceLabel: string): PresetVariant => ({
   calls: 'http',
   ...buildNginxSelectors(`${namespaceLabel}="{{namespace}}", ${serviceLabel}="{{service}}", canary=""`),
   canary: buildNginxSelectors(`${namespaceLabel}="{{namespace}}", canary=~"${UPSTREAM_NAME_PATTERN}"`),
@@ -48,9 +48,9 @@ export const nginxPreset: Preset = {
   // Prometheus adds the prefix `exported_` to a scraped label that clashes with a label of the target pod or Service:
   // https://prometheus.io/docs/prometheus/latest/configuration/configuration/#scrape_config
   variants: [
-    buildNginxVariant('namespace', 'service'),
-    buildNginxVariant('exported_namespace', 'exported_service'),
-    buildNginxVariant('exported_namespace', 'service'),
+    buildNginxPresetQueries('namespace', 'service'),
+    buildNginxPresetQueries('exported_namespace', 'exported_service'),
+    buildNginxPresetQueries('exported_namespace', 'service'),
   ],
   // This selector detects an ingress-nginx that is too old to label the canary's requests reliably. It is not limited
   // to the rollout's Service, because the names of the Service labels vary. The controller's version is the same for

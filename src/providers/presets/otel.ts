@@ -10,7 +10,7 @@ const POD_MATCHER_VARIANTS = [
   'k8s_namespace_name="{{namespace}}", k8s_pod_name=~"{{pods}}"',
 ];
 
-const buildOtelVariants = (
+const buildOtelPresetQueries = (
   calls: 'http' | 'grpc',
   histogram: string,
   unit: 's' | 'ms',
@@ -33,19 +33,19 @@ export const otelPreset: Preset = {
   title: 'application metrics with OpenTelemetry semantic conventions: `http.server.request.duration`',
   kind: 'application',
   variants: [
-    ...buildOtelVariants(
+    ...buildOtelPresetQueries(
       'http',
       'http_server_request_duration_seconds',
       's',
       `http_response_status_code=~"${HTTP_ERROR_PATTERN}"`,
     ),
-    ...buildOtelVariants(
+    ...buildOtelPresetQueries(
       'http',
       'http_server_duration_milliseconds',
       'ms',
       `http_status_code=~"${HTTP_ERROR_PATTERN}"`,
     ),
-    ...buildOtelVariants(
+    ...buildOtelPresetQueries(
       'grpc',
       'rpc_server_duration_milliseconds',
       'ms',

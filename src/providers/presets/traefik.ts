@@ -10,7 +10,7 @@ import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shap
  * gRPC status in the trailers, but Traefik reads it before they arrive (pkg/middlewares/metrics). Measured on 3.7.10,
  * it reports 2 (unknown) for every call, good or bad, to a server that does not announce its trailers.
  */
-const buildTraefikVariant = (servicePattern: string): PresetVariant => {
+const buildTraefikPresetQueries = (servicePattern: string): PresetVariant => {
   const labels = `service=~"${servicePattern}", protocol!~"grpc.*"`;
   return {
     calls: 'http',
@@ -58,11 +58,11 @@ const CRD_SERVICE_NAME_PATTERN = '{{namespace}}-{{service}}-([0-9]+|https?)@kube
  * spells its suffix as `ku[{{arm}}]ernetescrd`. `{{arm}}` becomes `stable` or `canary`, and only `stable` contains the
  * missing `b`.
  */
-const buildIngressRouteVariants: NonNullable<Preset['listRouteVariants']> = (routes, target) => {
+const buildIngressRoutePresetQueries: NonNullable<Preset['listRouteVariants']> = (routes, target) => {
   const names = [...new Set(routes.flatMap((route) => listSingleBackendServiceNames(route, target)))];
   return names.length === 0
     ? []
-    : [buildTraefikVariant(`${CRD_SERVICE_NAME_PATTERN}|(${names.join('|')})@ku[{{arm}}]ernetescrd`)];
+    : [buildTraefikPresetQueries(`${CRD_SERVICE_NAME_PATTERN}|(${names.join('|')})@ku[{{arm}}]ernetescrd`)];
 };
 
 /**
@@ -81,13 +81,13 @@ export const traefikPreset: Preset = {
   title: 'Traefik',
   kind: 'router',
   variants: [
-    buildTraefikVariant(
+    buildTraefikPresetQueries(
       'httproute-{{namespace}}-({{route}})-gw-.+-[0-9]+-[0-9a-f]{20}-svc-{{namespace}}-{{service}}-[0-9]+@kubernetesgateway',
     ),
-    buildTraefikVariant('{{namespace}}-{{service}}-http-[0-9]+@kubernetesgateway'),
-    buildTraefikVariant(CRD_SERVICE_NAME_PATTERN),
+    buildTraefikPresetQueries('{{namespace}}-{{service}}-http-[0-9]+@kubernetesgateway'),
+    buildTraefikPresetQueries(CRD_SERVICE_NAME_PATTERN),
   ],
-  listRouteVariants: buildIngressRouteVariants,
+  listRouteVariants: buildIngressRoutePresetQueries,
   blended: null,
   advice: 'Prometheus must scrape Traefik, with `metrics.prometheus.addServicesLabels` enabled (the default).',
 };

@@ -6,7 +6,7 @@ import type { LabelMatcher } from '../../promql/matcher.ts';
 import { compileSelector, type LabelledSeries, type SelectorText } from '../../promql/selectors.ts';
 import {
   formatLabelValues,
-  formatQueryLocation,
+  formatMetricFindingLocation,
   formatSeriesLabels,
   MAX_EXAMPLE_SERIES,
 } from '../../rules/metrics/message-format.ts';
@@ -25,14 +25,14 @@ export interface QueryCheckResult {
 
 export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding => {
   if (code !== 'metrics-unreachable')
-    return createFinding('query-rejected', formatQueryLocation(query), `Invalid query: ${message}.`);
+    return createFinding('query-rejected', formatMetricFindingLocation(query), `Invalid query: ${message}.`);
   const advice = isUnauthorised
     ? "Set a valid token or tenant in `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`). For basic auth, as on Grafana Cloud, set `username: …` and `password: …` there. For a cloud's managed Prometheus, use `prometheus-login`."
     : null;
   return createFinding('metrics-provider-unreachable', 'prometheus', `Could not query Prometheus: ${message}.`, advice);
 };
 
-export const buildFailedQueryCheck = (query: BoundQuery, problem: QueryProblem): QueryCheckResult => ({
+export const buildCheckResultForFailedQuery = (query: BoundQuery, problem: QueryProblem): QueryCheckResult => ({
   findings: [buildQueryErrorFinding(query, problem)],
   rawSeries: [],
 });
@@ -51,7 +51,7 @@ export const buildQueryNoDataFinding = (
 ): Finding =>
   createFinding(
     'query-no-data',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     [message, ...explanations.map(({ text }) => text)].join(' '),
     [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
     explanations.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' },
@@ -79,7 +79,7 @@ export const explainEmptySelector = async (
     const advice = closest === null ? defaultAdvice : `Did you mean ${JSON.stringify(closest)}?`;
     return { text: `The metric ${name} does not exist.`, advice };
   }
-  if (selectsOtherVersionPods(text, query))
+  if (selectsBothCanaryAndStablePods(text, query))
     return {
       text: `${text} matches no series, because only one version runs before and after the steps.`,
       advice: 'Query one version only. Use `max-increase`, or `requests` and `failures`, to compare the versions.',
@@ -110,7 +110,7 @@ export const explainEmptySelector = async (
 };
 
 /** Detects a query that compares the versions itself, by using both `pod=~"{{pods}}"` and `pod!~"{{pods}}"`. */
-const selectsOtherVersionPods = (selector: string, query: BoundQuery): boolean => {
+const selectsBothCanaryAndStablePods = (selector: string, query: BoundQuery): boolean => {
   const [, pods] = /pod\w*\s*!~\s*("[^"]+")/.exec(selector) ?? [];
   return (
     query.kind === 'measured' && pods !== undefined && query.query.replaceAll(/=~\s+/g, '=~').includes(`=~${pods}`)

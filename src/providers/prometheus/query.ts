@@ -7,7 +7,7 @@ import { createSecretRedactor } from '../../util/redact.ts';
 import type { Ms } from '../../util/units.ts';
 import { problem } from '../../util/units.ts';
 import {
-  createUnreachableProblem,
+  createMetricsUnreachableProblem,
   type PrometheusQueryResult,
   parsePrometheusResponse,
   type RunQuery,
@@ -76,8 +76,8 @@ const withQueryParameter = (url: URL, name: string, value: string): URL => {
   return copy;
 };
 
-const buildUnreachableResult = (message: string, retryAfterMs: Ms | null = null): RawQueryResult => ({
-  result: createUnreachableProblem(message, retryAfterMs),
+const buildPrometheusUnreachableResult = (message: string, retryAfterMs: Ms | null = null): RawQueryResult => ({
+  result: createMetricsUnreachableProblem(message, retryAfterMs),
   body: null,
 });
 
@@ -90,7 +90,7 @@ const createDirectQuerySender =
   async (url, signal) => {
     const response = await http.get(url.href, { headers: spec.headers, ca: spec.ca, timeoutMs, signal });
     if (response.kind === 'unreachable')
-      return buildUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
+      return buildPrometheusUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
     return {
       result: parsePrometheusResponse(response.status, response.body, response.retryAfterMs),
       body: response.body,
@@ -105,7 +105,7 @@ const createProxiedQuerySender =
     if (response.kind !== 'ok') {
       const retryAfterMs = response.kind === 'throttled' ? response.retryAfterMs : null;
       const serviceHint = response.kind === 'missing' ? ` (Service ${address.namespace}/${address.name})` : '';
-      return buildUnreachableResult(`API server proxy: ${response.message}${serviceHint}`, retryAfterMs);
+      return buildPrometheusUnreachableResult(`API server proxy: ${response.message}${serviceHint}`, retryAfterMs);
     }
     const { status, body, retryAfterMs = null } = response.value;
     return { result: parsePrometheusResponse(status, body, retryAfterMs), body };

@@ -32,7 +32,7 @@ export const parsePrometheusResponse = (
   body: string,
   retryAfterMs: Ms | null,
 ): PrometheusQueryResult => {
-  if (status >= 200 && status < 300) return parseSuccessResponse(body);
+  if (status >= 200 && status < 300) return parseSuccessfulPrometheusResponse(body);
   const message = findPrometheusErrorMessage(body);
   const errorText = extractResponseErrorText(body);
   const reason = errorText === null ? '' : `: ${errorText}`;
@@ -40,7 +40,7 @@ export const parsePrometheusResponse = (
     case 400:
     case 422:
       if (message !== null) return createInvalidQueryProblem(message);
-      return createUnreachableProblem(
+      return createMetricsUnreachableProblem(
         `HTTP ${status} without a Prometheus error message${reason}${suggestHttpsIfNeeded(body)}`,
       );
     case 401:
@@ -52,15 +52,15 @@ export const parsePrometheusResponse = (
         isUnauthorised: true,
       });
     case 404:
-      return createUnreachableProblem(
+      return createMetricsUnreachableProblem(
         'HTTP 404, no Prometheus API at this URL. Check the path prefix: none by default for Prometheus, `/prometheus` for Mimir, `/select/0/prometheus` for a VictoriaMetrics cluster',
       );
     case 429:
-      return createUnreachableProblem('HTTP 429, too many requests', retryAfterMs);
+      return createMetricsUnreachableProblem('HTTP 429, too many requests', retryAfterMs);
     default:
       return status >= 300 && status < 400
-        ? createUnreachableProblem(`HTTP ${status}: redirects are not followed with credentials`)
-        : createUnreachableProblem(`HTTP ${status}${reason}`, retryAfterMs);
+        ? createMetricsUnreachableProblem(`HTTP ${status}: redirects are not followed with credentials`)
+        : createMetricsUnreachableProblem(`HTTP ${status}${reason}`, retryAfterMs);
   }
 };
 
@@ -74,7 +74,7 @@ const findPrometheusErrorMessage = (body: string): string | null => {
   return typeof content['error'] === 'string' ? content['error'].slice(0, MAX_MESSAGE_LENGTH) : null;
 };
 
-export const createUnreachableProblem = (
+export const createMetricsUnreachableProblem = (
   message: string,
   retryAfterMs: Ms | null = null,
 ): Result<never, QueryProblem> => problem({ code: 'metrics-unreachable', message, retryAfterMs });
@@ -90,14 +90,15 @@ const NOT_A_RESULT_MESSAGE = 'the response is JSON, but not a Prometheus query r
  * Parses the body of a successful query. The formats are documented at
  * https://prometheus.io/docs/prometheus/latest/querying/api/#expression-query-result-formats
  */
-const parseSuccessResponse = (body: string): PrometheusQueryResult => {
+const parseSuccessfulPrometheusResponse = (body: string): PrometheusQueryResult => {
   const content = parseJson(body);
-  if (content === undefined) return createUnreachableProblem('the response is not JSON');
-  if (!isRecord(content) || content['status'] !== 'success') return createUnreachableProblem(NOT_A_RESULT_MESSAGE);
+  if (content === undefined) return createMetricsUnreachableProblem('the response is not JSON');
+  if (!isRecord(content) || content['status'] !== 'success')
+    return createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
   const { data } = content;
-  if (!isRecord(data)) return createUnreachableProblem(NOT_A_RESULT_MESSAGE);
+  if (!isRecord(data)) return createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
   const partialReason = findPartialResponseWarning(content);
-  if (partialReason !== null) return createUnreachableProblem(`partial response: ${partialReason}`);
+  if (partialReason !== null) return createMetricsUnreachableProblem(`partial response: ${partialReason}`);
   const { resultType: type, result } = data;
   switch (type) {
     case 'string':
@@ -105,14 +106,16 @@ const parseSuccessResponse = (body: string): PrometheusQueryResult => {
     case 'scalar': {
       const point = parseSamplePoint(result);
       return point === null
-        ? createUnreachableProblem(NOT_A_RESULT_MESSAGE)
+        ? createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE)
         : ok({ type, series: [{ labels: {}, points: [point] }] });
     }
     case 'vector':
     case 'matrix':
-      return Array.isArray(result) ? parseResultSeries(type, result) : createUnreachableProblem(NOT_A_RESULT_MESSAGE);
+      return Array.isArray(result)
+        ? parseResultSeries(type, result)
+        : createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
     default:
-      return createUnreachableProblem(NOT_A_RESULT_MESSAGE);
+      return createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
   }
 };
 
@@ -122,7 +125,7 @@ const parseResultSeries = (type: 'vector' | 'matrix', result: readonly unknown[]
   const series = result.map((entry) => parseLabelledSeries(type, entry));
   return series.every((parsedSeries) => parsedSeries !== null)
     ? ok({ type, series })
-    : createUnreachableProblem(NOT_A_RESULT_MESSAGE);
+    : createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
 };
 
 const parseLabelledSeries = (type: 'vector' | 'matrix', entry: unknown): LabelledSeries | null => {

@@ -14,17 +14,17 @@ import {
   checkEmptySelector,
   EMPTY_DIAGNOSIS,
   isErrorFinding,
-  mergeDiagnoses,
+  mergeSelectorDiagnoses,
 } from '../../rules/metrics/empty-selector.ts';
 import {
   checkMatcherExcludesFailures,
   checkMatcherExcludesSuccesses,
 } from '../../rules/metrics/ineffective-matcher.ts';
-import { formatMetricCodeSpan, formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { formatMetricCodeSpan, formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import { suggestQueryAggregation } from '../../rules/metrics/several-series.ts';
 import type { QueryCheckResult } from './findings.ts';
 import {
-  buildFailedQueryCheck,
+  buildCheckResultForFailedQuery,
   buildQueryNoDataFinding,
   explainEmptySelector,
   PREFLIGHT_QUERY_RANGE,
@@ -47,14 +47,18 @@ export const checkExpressionQuery = async (
     runQueryWithZeroFill(runQuery, query.query, signal),
     ...selectors.map((selector) => runQuery(buildRangeQuery(selector.text, PREFLIGHT_QUERY_RANGE), null, signal)),
   ]);
-  if (!response.ok) return buildFailedQueryCheck(query, response.problem);
+  if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
   const { type } = response.value;
   if (type === 'matrix')
-    return buildFailedQueryCheck(query, { code: 'metric-invalid', message: RANGE_VECTOR_MESSAGE, retryAfterMs: null });
+    return buildCheckResultForFailedQuery(query, {
+      code: 'metric-invalid',
+      message: RANGE_VECTOR_MESSAGE,
+      retryAfterMs: null,
+    });
   const seriesBySelector = rawResults.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
   const rawSeries = seriesBySelector.flat();
   const series = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
-  if (series.length > 1) return { findings: [buildSeveralSeriesFinding(query, series)], rawSeries };
+  if (series.length > 1) return { findings: [buildQueryReturnsSeveralSeriesFinding(query, series)], rawSeries };
 
   const value = series[0]?.points[0]?.[1];
   const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(rawResults[index]));
@@ -66,7 +70,7 @@ export const checkExpressionQuery = async (
   const hiddenDiagnosis =
     emptySelectors.length === 0
       ? EMPTY_DIAGNOSIS
-      : await checkHiddenEmptySelectors(runQuery, query, emptySelectors, signal);
+      : await checkEmptySelectorsMaskedByQuery(runQuery, query, emptySelectors, signal);
   const findings: Finding[] = [];
   if (Number.isFinite(value)) {
     findings.push(...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value));
@@ -80,7 +84,7 @@ export const checkExpressionQuery = async (
   }));
   findings.push(...hiddenDiagnosis.findings, ...checkFailureOnlySelectors(query, selectorResults));
 
-  const where = formatQueryLocation(query);
+  const where = formatMetricFindingLocation(query);
   const isAboveMax = value > (query.limits?.max ?? value);
   for (const { selector, matchedSeries } of selectorResults) {
     findings.push(...checkMatcherExcludesFailures(where, selector.text, matchedSeries));
@@ -102,18 +106,18 @@ const explainMissingQueryValue = async (
     const explanations = await Promise.all(
       emptySelectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
     );
-    return addNoSuccessesExplanation(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal);
+    return explainMissingSuccessSeries(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal);
   }
   const hasTooFewSamples = rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2);
   if (hasTooFewSamples) return buildTooFewSamplesFinding(query, message);
-  return findRangeTooShortForRate(query, rawSeries) ?? buildEmptyResultFinding(query, message);
+  return checkRangeCoversTwoScrapes(query, rawSeries) ?? buildEmptyResultFinding(query, message);
 };
 
 /**
  * Extends the no-data finding for a success ratio that has no success series. Either stable fails every request, or the
  * selector has a wrong status code. The data looks the same in both cases, so the message names both.
  */
-const addNoSuccessesExplanation = async (
+const explainMissingSuccessSeries = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
   noDataFinding: Finding,
@@ -146,10 +150,10 @@ const runQueryWithZeroFill = async (
   return filledResponse.ok ? filledResponse : response;
 };
 
-const buildSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
+const buildQueryReturnsSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
   createFinding(
     'query-several-series',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     `The query returns ${series.length} series for stable instead of one.`,
     `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
   );
@@ -172,7 +176,7 @@ const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readon
   return [
     createFinding(
       'query-stable-beyond-threshold',
-      formatQueryLocation(query),
+      formatMetricFindingLocation(query),
       `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
       "Check the threshold, and that it uses the query's unit.",
     ),
@@ -189,7 +193,7 @@ const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): reado
   return [
     createFinding(
       'query-stable-zero',
-      formatQueryLocation(query),
+      formatMetricFindingLocation(query),
       "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
       'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
     ),
@@ -212,7 +216,7 @@ const findScalarWithSeveralSeries = async (
   if (maxSeriesCount < 2) return null;
   return createFinding(
     'query-several-series',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
     'Aggregate them first: scalar(sum(…)).',
   );
@@ -221,7 +225,7 @@ const findScalarWithSeveralSeries = async (
 const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
   createFinding(
     'query-nan',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     `The query currently returns ${value} for stable, which counts as no data.`,
     'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
   );
@@ -230,20 +234,20 @@ const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
 const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding =>
   createFinding(
     'query-too-few-samples',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
     'Retry after a few scrape intervals.',
     { passes: 'soon' },
   );
 
 /** A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data. */
-const findRangeTooShortForRate = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
+const checkRangeCoversTwoScrapes = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
   const interval = estimateScrapeInterval(raw);
   const range = findShortestRange(query.query);
   if (interval === null || range === null || range.ms >= 2 * interval) return null;
   return createFinding(
     'query-range-too-short',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
     'Use [{{window}}], which covers at least four scrapes.',
   );
@@ -252,7 +256,7 @@ const findRangeTooShortForRate = (query: MeasuredQuery, raw: readonly LabelledSe
 const buildEmptyResultFinding = (query: BoundQuery, message: string): Finding =>
   createFinding(
     'query-empty-result',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     `${message} Its metrics have series, but the expression filters all of them out.`,
     'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
   );
@@ -268,7 +272,7 @@ const ALERT_METRIC_NAMES: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_ST
  * Diagnoses empty selectors in an expression that still returns a value, because `or vector(0)` or a comparison hides
  * the missing series.
  */
-const checkHiddenEmptySelectors = async (
+const checkEmptySelectorsMaskedByQuery = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
   emptySelectors: readonly SelectorText[],
@@ -297,7 +301,7 @@ const checkHiddenEmptySelectors = async (
     results[texts.indexOf(text)]?.findings.some(isErrorFinding) !== true;
   const isFallback = (part: string): boolean =>
     !MULTIPLIED_BY_ZERO.test(part) && listQuerySelectors(part).some(canMatch);
-  return mergeDiagnoses(
+  return mergeSelectorDiagnoses(
     results.filter((_, index) => !toleratesEmptySelector(query.query, texts[index] ?? '', isFallback)),
   );
 };
@@ -328,7 +332,7 @@ const checkFailureOnlySelectors = (
   return failureOnlySelectors.map(({ selector }) =>
     createFinding(
       'query-failures-only',
-      formatQueryLocation(query),
+      formatMetricFindingLocation(query),
       `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
       'Default it to zero: `(… or vector(0))`.',
     ),

@@ -5,10 +5,10 @@ import { createFinding } from '../../findings/finding.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import type { LabelledSeries, SelectorText } from '../../promql/selectors.ts';
 import { buildRangeQuery, listQuerySelectors } from '../../promql/selectors.ts';
-import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';
 import {
-  buildFailedQueryCheck,
+  buildCheckResultForFailedQuery,
   buildQueryNoDataFinding,
   explainEmptySelector,
   PREFLIGHT_QUERY_RANGE,
@@ -26,7 +26,7 @@ export const checkLatencyQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   const response = await runQuery(buildRangeQuery(query.histogram, PREFLIGHT_QUERY_RANGE), null, signal);
-  if (!response.ok) return buildFailedQueryCheck(query, response.problem);
+  if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
   const { series } = response.value;
   if (series.length > 0) return { findings: checkHistogramBounds(query, series), rawSeries: series };
   const explanations = await Promise.all(
@@ -43,7 +43,7 @@ const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeri
     return [
       createFinding(
         'histogram-missing-buckets',
-        formatQueryLocation(query),
+        formatMetricFindingLocation(query),
         `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
         'Select `NAME_bucket` series only.',
       ),
@@ -54,7 +54,7 @@ const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeri
     return [
       createFinding(
         'histogram-missing-buckets',
-        formatQueryLocation(query),
+        formatMetricFindingLocation(query),
         'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
         'Check that the selector and relabelling do not drop it.',
       ),
@@ -66,7 +66,7 @@ const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeri
   return [
     createFinding(
       'histogram-unknown-bound',
-      formatQueryLocation(query),
+      formatMetricFindingLocation(query),
       message,
       suggestNearestBucketBounds(bound, bounds),
     ),

@@ -4,9 +4,9 @@ import type { ProviderCheckResult } from '../../ports/metrics-provider.ts';
 import { buildRangeQuery, listQuerySelectors } from '../../promql/selectors.ts';
 import {
   checkEmptySelector,
-  describeEmptyFailuresSelector,
   EMPTY_DIAGNOSIS,
   type SelectorDiagnosis,
+  toEmptyFailuresSelector,
 } from '../../rules/metrics/empty-selector.ts';
 import { checkRecordedRatesUsedAsCounters } from '../../rules/metrics/gauges.ts';
 import { checkThresholdAboveLastBucket } from '../../rules/metrics/last-bucket.ts';
@@ -132,6 +132,6 @@ const checkEmptyFailuresSelector = async (
   if (requests === null || failures === null) return EMPTY_DIAGNOSIS;
   return checkEmptySelector(
     createPrometheusSeriesIndex(runQuery, signal),
-    describeEmptyFailuresSelector(query.metric, failures, requests),
+    toEmptyFailuresSelector(query.metric, failures, requests),
   );
 };

@@ -21,7 +21,7 @@ interface ScrapeSourceInfo {
 }
 
 /** Reports problems with listing or scraping the pods, independent of any query. */
-export const checkScrapeRound = (source: ScrapeSourceInfo, round: ScrapeRound): readonly Finding[] => {
+export const checkPodScrapeResults = (source: ScrapeSourceInfo, round: ScrapeRound): readonly Finding[] => {
   if (round.kind === 'unlisted') return [buildPodListFailedFinding(source, round)];
   if (round.podCount === 0) {
     return [

@@ -3,15 +3,15 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { CompiledSelector } from '../../promql/selectors.ts';
 import {
   checkEmptySelector,
-  describeEmptyFailuresSelector,
   EMPTY_DIAGNOSIS,
   type LabelTest,
   type SelectorDiagnosis,
   type SeriesIndex,
+  toEmptyFailuresSelector,
 } from '../../rules/metrics/empty-selector.ts';
 import { checkGaugesUsedAsCounters } from '../../rules/metrics/gauges.ts';
 import {
-  formatQueryLocation,
+  formatMetricFindingLocation,
   formatSeriesLabels,
   MAX_EXAMPLE_SERIES,
   MAX_EXAMPLE_SERIES_LENGTH,
@@ -30,7 +30,7 @@ const PROMETHEUS_TARGET_LABELS: readonly string[] = ['job', 'instance'];
  * Returns the selector that must have series for stable. `failures` may have none, because stable may not have failed
  * yet.
  */
-const getRequiredSelector = (query: CounterQuery): { readonly key: string; readonly text: string } =>
+const getRequestsOrHistogramSelector = (query: CounterQuery): { readonly key: string; readonly text: string } =>
   query.kind === 'latency' ? { key: 'histogram', text: query.histogram } : { key: 'requests', text: query.requests };
 
 export interface MetricDiscovery {
@@ -55,7 +55,7 @@ export const discoverMetricOnPods = async (
     return { metric, isExposed: false, findings: [buildInvalidQueryFinding(query, invalidSelector.problem)] };
   // A failed scrape is reported once for the pods, not once for each metric.
   if (round?.kind !== 'read' || round.readings.length === 0) return { metric, isExposed: false, findings: [] };
-  const selector = selectors(getRequiredSelector(query).text);
+  const selector = selectors(getRequestsOrHistogramSelector(query).text);
   if (!selector.ok) return { metric, isExposed: false, findings: [] };
   const isExposed = round.readings.some((reading) => listMatchingScrapedSeries(selector.value, reading).length > 0);
   if (!isExposed)
@@ -94,12 +94,12 @@ const checkEmptyFailuresSelector = async (
   if (hasFailureSeries) return EMPTY_DIAGNOSIS;
   return checkEmptySelector(
     createScrapedSeriesIndex(readings),
-    describeEmptyFailuresSelector(query.metric, failures.value, requests),
+    toEmptyFailuresSelector(query.metric, failures.value, requests),
   );
 };
 
 const buildInvalidQueryFinding = (query: CounterQuery, reason: string): Finding =>
-  createFinding('query-rejected', formatQueryLocation(query), `Invalid query: ${reason}.`);
+  createFinding('query-rejected', formatMetricFindingLocation(query), `Invalid query: ${reason}.`);
 
 /** Reports why a selector matches nothing on the scraped pods: an unknown metric, label or value. */
 const buildScrapeNoDataFinding = (
@@ -107,11 +107,11 @@ const buildScrapeNoDataFinding = (
   selector: CompiledSelector,
   readings: readonly PodScrape[],
 ): Finding => {
-  const { key, text } = getRequiredSelector(query);
+  const { key, text } = getRequestsOrHistogramSelector(query);
   const explanation = explainEmptyScrapeSelector(text, selector, readings);
   return createFinding(
     'query-no-data',
-    formatQueryLocation(query),
+    formatMetricFindingLocation(query),
     `\`${key}\` has no data for stable. ${explanation.text}`,
     explanation.advice,
   );
@@ -157,7 +157,7 @@ const findClosestMetricName = (metric: string, readings: readonly PodScrape[]): 
 
 const MAX_LABEL_VALUES = 100;
 
-const matchesAllLabelTests = (labels: ReadonlyMap<string, string>, matchers: readonly LabelTest[]): boolean =>
+const satisfiesAllLabelMatchers = (labels: ReadonlyMap<string, string>, matchers: readonly LabelTest[]): boolean =>
   matchers.every(({ label, matches }) => matches(labels.get(label) ?? ''));
 
 /**
@@ -175,15 +175,17 @@ export const createScrapedSeriesIndex = (readings: readonly PodScrape[]): Series
   };
   return {
     has: async (metric, matchers) =>
-      listMetricSeries(metric).some(({ labels }) => matchesAllLabelTests(labels, matchers)) ? 'now' : 'never',
+      listMetricSeries(metric).some(({ labels }) => satisfiesAllLabelMatchers(labels, matchers)) ? 'now' : 'never',
     sampleLabels: async (metric, matchers) => {
-      const matchingSeries = listMetricSeries(metric).filter(({ labels }) => matchesAllLabelTests(labels, matchers));
+      const matchingSeries = listMetricSeries(metric).filter(({ labels }) =>
+        satisfiesAllLabelMatchers(labels, matchers),
+      );
       return new Map(matchingSeries.flatMap(({ labels }) => [...labels]));
     },
     listLabelValues: async (metric, label, matchers) => {
       const counts = new Map<string, number>();
       for (const { labels } of listMetricSeries(metric)) {
-        if (!matchesAllLabelTests(labels, matchers)) continue;
+        if (!satisfiesAllLabelMatchers(labels, matchers)) continue;
         const value = labels.get(label);
         if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + 1);
       }

@@ -107,7 +107,7 @@ export const listMatchingScrapedSeries = (
   const matchingSeries: ScrapedSeries[] = [];
   for (const sample of series) {
     if (!selector.matchesName(sample.name)) continue;
-    const labels = withTargetLabels(sample.labels, endpoint);
+    const labels = withPrometheusTargetLabels(sample.labels, endpoint);
     if (selector.matchesLabels(labels)) matchingSeries.push({ name: sample.name, labels, value: sample.value });
   }
   return matchingSeries;
@@ -117,7 +117,7 @@ export const listMatchingScrapedSeries = (
  * Adds target labels as Prometheus does without `honor_labels`. They take precedence, and a conflicting exposed label
  * gets the prefix `exported_`.
  */
-const withTargetLabels = (
+const withPrometheusTargetLabels = (
   exposedLabels: ExpositionSample['labels'],
   { namespace, pod, container }: PodMetricsEndpoint,
 ): ReadonlyMap<string, string> => {

@@ -14,12 +14,12 @@ import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
-import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import { createScrapeByteBudget, MAX_SCRAPE_BYTES_PER_SECOND } from './budget.ts';
 import { discoverMetricOnPods, type MetricDiscovery } from './check.ts';
-import { checkScrapeRound, describeUnresponsivePods } from './check-round.ts';
+import { checkPodScrapeResults, describeUnresponsivePods } from './check-round.ts';
 import {
   type CounterQuery,
   createCachingSelectorCompiler,
@@ -27,7 +27,7 @@ import {
   type ScrapedCounterTracker,
 } from './counters.ts';
 import type { ScrapeEndpointSpec } from './endpoint.ts';
-import { createPodReader } from './read-pod.ts';
+import { createPodMetricsReader } from './read-pod.ts';
 import {
   computePodScrapeInterval,
   createScrapeScheduler,
@@ -145,7 +145,7 @@ interface ScrapeDiscovery extends Pick<ProviderCheckResult, 'scrapeIntervalMs'> 
  */
 const createPodScraper = (options: PodSourceOptions): PodSource => {
   const { clock, bytesPerSecond } = options;
-  const reader = createPodReader(options);
+  const reader = createPodMetricsReader(options);
   const selectors = createCachingSelectorCompiler();
   const counters = createScrapedCounterTracker(selectors);
   const roundsByPodSet = new Map<string, ScrapeScheduler>();
@@ -163,7 +163,7 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
     );
     const distinctRounds = [...new Set(rounds)].filter((round) => round !== null);
     return {
-      podFindings: distinctRounds.flatMap((round) => checkScrapeRound(options, round)),
+      podFindings: distinctRounds.flatMap((round) => checkPodScrapeResults(options, round)),
       metrics: await Promise.all(
         queries.map((query, index) =>
           isCounterQuery(query)
@@ -186,7 +186,7 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
       Promise.all(
         queries.map(async (query) =>
           isCounterQuery(query)
-            ? buildSampleFromRound(counters, query, await fetchRound(query, signal))
+            ? buildSampleFromPodScrapes(counters, query, await fetchRound(query, signal))
             : createInvalidMetricSample(query, `the ${NEEDS_PROMETHEUS_MESSAGE}`),
         ),
       ),
@@ -196,7 +196,11 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
 
 export const isCounterQuery = (query: BoundQuery): query is CounterQuery => query.kind !== 'measured';
 
-const buildSampleFromRound = (counters: ScrapedCounterTracker, query: CounterQuery, round: ScrapeRound): Sample => {
+const buildSampleFromPodScrapes = (
+  counters: ScrapedCounterTracker,
+  query: CounterQuery,
+  round: ScrapeRound,
+): Sample => {
   const toErrorSample = (message: string, retryAfterMs: Ms | null = null): Sample =>
     createErrorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
   if (round.kind === 'unlisted') return toErrorSample(`the pods could not be listed: ${round.problem.message}`);
@@ -218,7 +222,7 @@ const NEEDS_PROMETHEUS_MESSAGE =
 export const buildNeedsPrometheusFinding = ({ metric }: BoundQuery): Finding =>
   createFinding(
     'query-needs-prometheus',
-    formatQueryLocation({ metric }),
+    formatMetricFindingLocation({ metric }),
     `The ${NEEDS_PROMETHEUS_MESSAGE}.`,
     'Add `prometheus`, or use `requests` and `failures`.',
   );

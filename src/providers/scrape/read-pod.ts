@@ -51,7 +51,7 @@ export interface PodReaderOptions {
  * The runner's network may overlap the pod network, so a pod's IP may reach a different host. If both ways get a
  * response, the IP is therefore used only if the two sets of metrics match.
  */
-export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader => {
+export const createPodMetricsReader = ({ http, cluster }: PodReaderOptions): PodReader => {
   if (http === null)
     return {
       getAccessMode: () => 'proxied',

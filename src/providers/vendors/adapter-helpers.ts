@@ -31,7 +31,7 @@ export const keepNameUnescaped = (name: string): string => name;
 export const UNQUOTED_FIELD_NAME = /^[\w.]+$/;
 
 /** Defines the optional `pod` setting, which names the vendor's field or tag that holds the pod name. */
-export const definePodNameSetting = (example: string, form = /^[\w.@/-]+$/): ProviderSetting => ({
+export const definePodNameFieldSetting = (example: string, form = /^[\w.@/-]+$/): ProviderSetting => ({
   example,
   form,
   default: '',

@@ -5,7 +5,7 @@ import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
 import {
   createPartialResponseError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   toIsoTimestamp,
   toJsonRequestBody,
   UNQUOTED_FIELD_NAME,
@@ -70,7 +70,7 @@ export const azureMonitorVendor: CountProvider = {
       example: '0b5e7c1a-3f52-4d8e-9a61-7c2d4e8f1b30',
       form: /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i,
     },
-    pod: definePodNameSetting('AppRoleInstance', UNQUOTED_FIELD_NAME),
+    pod: definePodNameFieldSetting('AppRoleInstance', UNQUOTED_FIELD_NAME),
   },
   buildDefaultUrl: () => 'https://api.loganalytics.azure.com',
   login: { cloud: 'azure', resource: 'https://api.loganalytics.io' },

@@ -6,7 +6,7 @@ import { createFinding } from '../../findings/finding.ts';
 import { getLastCompleteBucketEnd } from '../../model/buckets.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import type { ProviderCheckResult } from '../../ports/metrics-provider.ts';
-import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import type { PointsByRole, PollTimeRange, VendorPollResult } from './poll.ts';
@@ -65,10 +65,10 @@ const checkVendorPollResult = (
   span: PollTimeRange,
 ): readonly Finding[] => {
   const { query, points } = result;
-  const where = formatQueryLocation(query);
+  const where = formatMetricFindingLocation(query);
   if (!points.ok) {
     const { code, message } = points.problem;
-    const [rule, advice] = selectRuleAndAdvice(code, vendor.title);
+    const [rule, advice] = selectFindingForQueryError(code, vendor.title);
     return [
       createFinding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code }),
     ];
@@ -95,11 +95,11 @@ const checkVendorPollResult = (
       ),
     ];
   }
-  const warnings = query.kind === 'measured' ? [] : detectSuspiciousCounts(points.value, span, spec.bucketMs);
+  const warnings = query.kind === 'measured' ? [] : detectImplausibleRequestCounts(points.value, span, spec.bucketMs);
   return warnings.map(([rule, message, advice]) => createFinding(rule, where, message, advice));
 };
 
-const selectRuleAndAdvice = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
+const selectFindingForQueryError = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
   if (code === 'metric-not-found')
     return [
       'query-no-data',
@@ -110,7 +110,7 @@ const selectRuleAndAdvice = (code: Finding['code'], vendor: string): readonly [r
     : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`.'];
 };
 
-const detectSuspiciousCounts = (
+const detectImplausibleRequestCounts = (
   { requests, failures }: PointsByRole,
   { from, to }: PollTimeRange,
   bucketMs: Ms,

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { getBucketStart } from '../../model/buckets.ts';
+import { getTimeBucketStart } from '../../model/buckets.ts';
 import type { ProviderQuery } from '../../model/provider-kind.ts';
 import type { BucketCountRow, CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
@@ -151,7 +151,7 @@ const computeQueryStartTime = ({ queries, from, bucketMs }: ProviderQueryRange):
 
 type Points = readonly (readonly [at: Ms, value: number])[];
 
-const convertPointsToRows = (
+const convertCloudWatchPointsToCounts = (
   range: ProviderQueryRange,
   query: number,
   terms: readonly MetricTerm[],
@@ -164,7 +164,7 @@ const convertPointsToRows = (
   const { to, bucketMs } = range;
   const start = computeQueryStartTime(range);
   const createBucketSummer = (role: MetricTerm['role']): ((at: Ms) => number) => {
-    const byBucket = Map.groupBy(getPoints(role), ([at]) => getBucketStart(range, at));
+    const byBucket = Map.groupBy(getPoints(role), ([at]) => getTimeBucketStart(range, at));
     return (at) => (byBucket.get(at) ?? []).reduce((sum, [, value]) => sum + value, 0);
   };
   const [requests, responses, seconds] = [
@@ -261,6 +261,6 @@ export const cloudWatchVendor: CountProvider = {
     // response.
     if (!range.queries.some(isMetricsInsightsQuery) && terms.flat().some(({ Id }) => !points.has(Id)))
       return createPartialResponseError('a metric has no result');
-    return ok(terms.flatMap((queryTerms, query) => convertPointsToRows(range, query, queryTerms, points)));
+    return ok(terms.flatMap((queryTerms, query) => convertCloudWatchPointsToCounts(range, query, queryTerms, points)));
   },
 };

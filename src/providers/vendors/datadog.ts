@@ -5,7 +5,7 @@ import { ok } from '../../util/units.ts';
 import {
   createCoarseResolutionError,
   createInvalidQueryError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   keepNameUnescaped,
 } from './adapter-helpers.ts';
 
@@ -58,7 +58,7 @@ export const datadogVendor: CountProvider = {
       form: /^(?:\w+\.)?(?:datadoghq\.(?:com|eu)|ddog-gov\.com)$/,
       default: 'datadoghq.com',
     },
-    pod: definePodNameSetting('pod_name'),
+    pod: definePodNameFieldSetting('pod_name'),
   },
   buildDefaultUrl: ({ site = '' }) => `https://api.${site.replace(/^ap[pi]\./, '')}`,
   headers: ['DD-API-KEY', 'DD-APPLICATION-KEY'],

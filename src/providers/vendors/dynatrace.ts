@@ -6,7 +6,7 @@ import {
   createCoarseResolutionError,
   createInvalidQueryError,
   createPartialResponseError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   keepNameUnescaped,
 } from './adapter-helpers.ts';
 
@@ -52,7 +52,10 @@ const computeResolutionSeconds = ({ resolution, result }: DynatraceResponse): nu
  * Returns an error for a Dynatrace warning that indicates an invalid query or missing data. An empty result with that
  * warning must not be read as "no failures".
  */
-const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<never, ProviderQueryError> | null => {
+const findErrorInDynatraceWarnings = ({
+  warnings,
+  result,
+}: DynatraceResponse): Result<never, ProviderQueryError> | null => {
   const resultWarnings = result.flatMap((metricResult) => metricResult.warnings);
   const allWarnings = [...warnings, ...resultWarnings];
   const unknownKey = allWarnings.find((text) => /has no such key/i.test(text));
@@ -97,7 +100,7 @@ export const dynatraceVendor: CountProvider = {
     formatUnquoted: keepNameUnescaped,
     partly: /\b(?:(?:prefix|contains)\([^()]*|entityName(?:\.startsWith)?\(~?"?)$/,
   },
-  settings: { pod: definePodNameSetting('k8s.pod.name') },
+  settings: { pod: definePodNameFieldSetting('k8s.pod.name') },
   headers: ['Authorization'],
   perRequest: 10,
   findQueryError: ({ text }) => {
@@ -120,7 +123,7 @@ export const dynatraceVendor: CountProvider = {
   parseResponse: (body, { queries, bucketMs, settings: { pod = '' } }) => {
     const parsed = buildResponseSchema().parse(JSON.parse(body));
     const { nextPageKey, result } = parsed;
-    const warning = findBlockingWarning(parsed);
+    const warning = findErrorInDynatraceWarnings(parsed);
     if (warning !== null) return warning;
     if (nextPageKey) return createPartialResponseError('the result has more pages');
     if (

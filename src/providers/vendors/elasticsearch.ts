@@ -5,7 +5,7 @@ import { ok } from '../../util/units.ts';
 import {
   createInvalidQueryError,
   createPartialResponseError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   formatQueryId,
   toJsonRequestBody,
 } from './adapter-helpers.ts';
@@ -59,7 +59,7 @@ const buildBucketSubAggregation = ({ text, use }: ProviderQuery, pod: string | u
  * a text field, `checkout` would also match `checkout-canary` and mix up the versions. Elasticsearch refuses to
  * aggregate a text field, and its error advises using a keyword field.
  */
-const buildKeywordCheckAggregations = (queryTemplate: string): object =>
+const buildAggregationsToVerifyKeywordFields = (queryTemplate: string): object =>
   Object.fromEntries(
     [
       ...queryTemplate.matchAll(/((?:[\w.@]|\\.|(?<=\w)-)+):\s*\(?["/]?[\w.-]*\{\{\s*(?:deployment|service|pods)\b/g),
@@ -83,7 +83,7 @@ const buildSearchRequestBody = ({
       filter: filters[index],
       aggs: {
         times: { date_histogram: histogram, aggs: buildBucketSubAggregation(query, pod) },
-        ...buildKeywordCheckAggregations(query.written),
+        ...buildAggregationsToVerifyKeywordFields(query.written),
       },
     },
   ]);
@@ -106,7 +106,7 @@ export const elasticsearchVendor: CountProvider = {
   settings: {
     index: { example: 'logs-*', form: /^(?!\.+$)[\w.*,:-]+$/ },
     time: { example: 'timestamp', form: /^[\w.@-]+$/, default: '@timestamp' },
-    pod: definePodNameSetting('kubernetes.pod.name'),
+    pod: definePodNameFieldSetting('kubernetes.pod.name'),
   },
   inCluster: true,
   // A search through the API server's proxy is sent as a GET. More than four queries would not fit into Elasticsearch's

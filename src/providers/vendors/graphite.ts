@@ -4,7 +4,7 @@ import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
 import {
   createCoarseResolutionError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   formatQueryId,
   parseQueryIndex,
 } from './adapter-helpers.ts';
@@ -47,7 +47,7 @@ export const graphiteVendor: CountProvider = {
     pattern: { within: /=~([^"']*)$/, isWhole: false, example: "seriesByTag('name=requests','pod=~{{pods}}')" },
     partly: /\b(?:grep|exclude)\(.*,\s*["']$/s,
   },
-  settings: { pod: definePodNameSetting('2') },
+  settings: { pod: definePodNameFieldSetting('2') },
   inCluster: true,
   perRequest: 12,
   buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => ({

@@ -3,7 +3,7 @@ import type { ProviderQuery } from '../../model/provider-kind.ts';
 import { blankQuotedStrings } from '../../model/query-language.ts';
 import type { CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
-import { createInvalidQueryError, createPartialResponseError, definePodNameSetting } from './adapter-helpers.ts';
+import { createInvalidQueryError, createPartialResponseError, definePodNameFieldSetting } from './adapter-helpers.ts';
 
 const buildResponseSchema = () =>
   z.object({
@@ -56,7 +56,7 @@ export const influxDbVendor: CountProvider = {
     quotes: QUOTES,
     pattern: { within: /[=!]~\s*\/((?:\\.|[^/\\])*)$/, isWhole: false, example: 'pod =~ /{{pods}}/' },
   },
-  settings: { database: { example: 'telegraf', form: /^[\w ./-]+$/ }, pod: definePodNameSetting('pod_name') },
+  settings: { database: { example: 'telegraf', form: /^[\w ./-]+$/ }, pod: definePodNameFieldSetting('pod_name') },
   inCluster: true,
   perRequest: 12,
   findQueryError: ({ text }) => {

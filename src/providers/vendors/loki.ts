@@ -3,7 +3,7 @@ import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
 import {
   createPartialResponseError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   formatQueryId,
   parseQueryIndex,
   toIsoTimestamp,
@@ -47,7 +47,7 @@ export const lokiVendor: CountProvider = {
     partly: /\|[=~]\s*["`][^"`]*$/,
     templates: /\|\s*(?:line|label)_format\b[^|]*$/,
   },
-  settings: { pod: definePodNameSetting('pod', UNQUOTED_FIELD_NAME) },
+  settings: { pod: definePodNameFieldSetting('pod', UNQUOTED_FIELD_NAME) },
   inCluster: true,
   perRequest: 8,
   findQueryError: ({ text, use }) => {

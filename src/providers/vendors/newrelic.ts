@@ -6,7 +6,7 @@ import {
   createCoarseResolutionError,
   createInvalidQueryError,
   createPartialResponseError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   formatQueryId,
   toJsonRequestBody,
 } from './adapter-helpers.ts';
@@ -66,7 +66,7 @@ export const newRelicVendor: CountProvider = {
   settings: {
     account: { example: '1234567', form: /^\d+$/ },
     region: { example: 'eu', form: /^(?:us|eu|jp)$/i, default: 'us' },
-    pod: definePodNameSetting('host'),
+    pod: definePodNameFieldSetting('host'),
   },
   // The regional API hosts come from newrelic-client-go at dc87be3, pkg/region/region_constants.go.
   buildDefaultUrl: ({ region = 'us' }) =>

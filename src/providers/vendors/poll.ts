@@ -1,7 +1,7 @@
 import { isSameProvider } from '../../analysis/providers/planned-buckets.ts';
 import { findPlaceholders } from '../../model/placeholders.ts';
 import { batchProviderQueries, type ProviderQuery } from '../../model/provider-kind.ts';
-import { bindProviderQuery, TARGET_GROUP_PLACEHOLDER } from '../../model/query-language.ts';
+import { bindProviderQueryPlaceholders, TARGET_GROUP_PLACEHOLDER } from '../../model/query-language.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import type { BucketCountRow } from '../../ports/count-provider.ts';
 import { type Ms, ok, type Result } from '../../util/units.ts';
@@ -38,7 +38,7 @@ interface SubQuery extends ProviderQuery {
   readonly role: QueryRole;
 }
 
-const listQueryTextsByRole = (query: BoundQuery): readonly (readonly [QueryRole, string])[] => {
+const listVendorQueryTexts = (query: BoundQuery): readonly (readonly [QueryRole, string])[] => {
   if (query.kind === 'measured') return [['values', query.query]];
   if (query.kind === 'latency') return [];
   return [
@@ -47,7 +47,7 @@ const listQueryTextsByRole = (query: BoundQuery): readonly (readonly [QueryRole,
   ];
 };
 
-const bindVendorSubQueries = async (
+const fillPlaceholdersInVendorQueries = async (
   { vendor, spec, cluster }: VendorRequestOptions,
   query: BoundQuery,
   signal: AbortSignal,
@@ -59,7 +59,7 @@ const bindVendorSubQueries = async (
     );
   const usesTargetGroup = (text: string): boolean =>
     findPlaceholders(text).some(({ name }) => name === TARGET_GROUP_PLACEHOLDER);
-  const texts = listQueryTextsByRole(query);
+  const texts = listVendorQueryTexts(query);
   const targetGroups = texts.some(([, text]) => usesTargetGroup(text))
     ? await findServiceTargetGroups(cluster, store.values, signal)
     : ok([]);
@@ -73,7 +73,7 @@ const bindVendorSubQueries = async (
     if (validationError !== null) return createInvalidQueryProblem(validationError);
     for (const group of usesTargetGroup(written) ? targetGroups.value : ['']) {
       const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP_PLACEHOLDER]: group };
-      const boundText = bindProviderQuery(vendor.language, written, values);
+      const boundText = bindProviderQueryPlaceholders(vendor.language, written, values);
       if (!boundText.ok) return createInvalidQueryProblem(boundText.problem);
       parts.push({ role, ...usage, written, text: boundText.value });
     }
@@ -87,7 +87,10 @@ type SubQueryResults = ReadonlyMap<SubQuery, Result<readonly VendorPoint[], Prov
  * A metric's query fails as a whole if any part of it fails. A request count without its failure count would make the
  * canary look healthy.
  */
-const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): VendorPollResult['points'] => {
+const collectRequestFailureAndValuePoints = (
+  parts: readonly SubQuery[],
+  results: SubQueryResults,
+): VendorPollResult['points'] => {
   const pointsByRole: Record<QueryRole, readonly VendorPoint[]> = { requests: [], failures: [], values: [] };
   for (const part of parts) {
     const result = results.get(part) ?? createInvalidQueryProblem('the query was not sent');
@@ -110,7 +113,7 @@ export const pollVendorQueries = async (
   const from = Math.max(span.from, span.to - MAX_BUCKETS * bucketMs);
   const range = { from, to: span.to, bucketMs, settings, isProxied: address.kind === 'service' };
   const boundQueries = await Promise.all(
-    queries.map(async (query) => ({ query, parts: await bindVendorSubQueries(options, query, signal) })),
+    queries.map(async (query) => ({ query, parts: await fillPlaceholdersInVendorQueries(options, query, signal) })),
   );
   const runBatch = limitConcurrency(async (parts: readonly SubQuery[]) => {
     const rows = await fetchVendorRows(options, { ...range, queries: parts }, signal);
@@ -124,7 +127,7 @@ export const pollVendorQueries = async (
   const results: SubQueryResults = new Map((await Promise.all(batches.map((parts) => runBatch(parts)))).flat());
   return boundQueries.map(({ query, parts }) => ({
     query,
-    points: parts.ok ? collectPointsByRole(parts.value, results) : parts,
+    points: parts.ok ? collectRequestFailureAndValuePoints(parts.value, results) : parts,
   }));
 };
 

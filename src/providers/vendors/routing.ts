@@ -1,7 +1,7 @@
 import { createFinding } from '../../findings/finding.ts';
 import type { BoundQuery, Sample } from '../../model/sample.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
-import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import { toErrorSampleWithoutRetry } from './samples.ts';
 
 /**
@@ -15,7 +15,7 @@ const createMissingInputsProvider = (inputs: string): MetricsProvider => {
   return {
     check: async (queries) => ({
       findings: queries.map(({ metric }) =>
-        createFinding('metrics-provider-missing', formatQueryLocation({ metric }), problem.message, null, {
+        createFinding('metrics-provider-missing', formatMetricFindingLocation({ metric }), problem.message, null, {
           code: problem.code,
         }),
       ),

@@ -1,6 +1,6 @@
 // Converts the result of a vendor poll into a sample.
 
-import { getBucketStart } from '../../model/buckets.ts';
+import { getTimeBucketStart } from '../../model/buckets.ts';
 import type { BoundQuery, Sample } from '../../model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createNoDataSample } from '../samples.ts';
@@ -21,7 +21,7 @@ export const toErrorSampleWithoutRetry = (
 /** Returns the value of the latest non-empty time bucket, timestamped at the bucket's end. */
 const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint[], bucketMs: Ms): Sample => {
   const { metric, arm } = query;
-  const start = getBucketStart(
+  const start = getTimeBucketStart(
     { bucketMs },
     values.reduce((latest, { at }) => Math.max(latest, at), 0),
   );
@@ -38,10 +38,10 @@ const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint
  * Counts go into a running total, which cannot be lowered later. Those buckets' requests are dropped too, because
  * requests without their failures would make the canary look healthy.
  */
-const dropProvisionalBuckets = (pointsByRole: PointsByRole, bucketMs: Ms): PointsByRole => {
+const dropIncompleteTimeBuckets = (pointsByRole: PointsByRole, bucketMs: Ms): PointsByRole => {
   const starts = pointsByRole.failures
     .filter(({ isProvisional }) => isProvisional)
-    .map(({ at }) => getBucketStart({ bucketMs }, at));
+    .map(({ at }) => getTimeBucketStart({ bucketMs }, at));
   const end = Math.min(...starts);
   const isBefore = ({ at }: VendorPoint): boolean => at < end;
   return {
@@ -65,7 +65,7 @@ export const convertPollResultToSample = (
   if (!points.ok) return { sample: toErrorSampleWithoutRetry(query, points.problem), totals: previousTotals };
   if (query.kind === 'measured')
     return { sample: sampleLatestBucketValue(query, points.value.values, bucketMs), totals: previousTotals };
-  const totals = accumulateBucketCounts(previousTotals, dropProvisionalBuckets(points.value, bucketMs), bucketMs);
+  const totals = accumulateBucketCounts(previousTotals, dropIncompleteTimeBuckets(points.value, bucketMs), bucketMs);
   if (totals.requests.size === 0) return { sample: createNoDataSample(query, 'empty'), totals };
   const series = { requests: toCumulativeSeries(totals.requests), failures: toCumulativeSeries(totals.failures) };
   return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...series }, totals };

@@ -6,7 +6,7 @@ import {
   createCoarseResolutionError,
   createInvalidQueryError,
   createPartialResponseError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   formatQueryId,
   parseQueryIndex,
 } from './adapter-helpers.ts';
@@ -36,7 +36,7 @@ export const splunkObservabilityVendor: CountProvider = {
   finestMs: 10_000,
   delayMs: 60_000,
   language: { quotes: QUOTES },
-  settings: { realm: { example: 'eu0', form: /^[a-z]+\d+$/ }, pod: definePodNameSetting('k8s.pod.name') },
+  settings: { realm: { example: 'eu0', form: /^[a-z]+\d+$/ }, pod: definePodNameFieldSetting('k8s.pod.name') },
   buildDefaultUrl: ({ realm }) => `https://stream.${realm}.signalfx.com`,
   headers: ['X-SF-Token'],
   perRequest: 20,

@@ -5,7 +5,7 @@ import { ok } from '../../util/units.ts';
 import {
   createInvalidQueryError,
   createPartialResponseError,
-  definePodNameSetting,
+  definePodNameFieldSetting,
   keepNameUnescaped,
 } from './adapter-helpers.ts';
 
@@ -61,7 +61,7 @@ export const splunkVendor: CountProvider = {
     },
     partly: /(?:^|[^=,\s]\s+)"?$/,
   },
-  settings: { pod: definePodNameSetting('k8s.pod.name') },
+  settings: { pod: definePodNameFieldSetting('k8s.pod.name') },
   headers: ['Authorization'],
   emptyHint:
     "Splunk's OpenTelemetry Collector writes `k8s.namespace.name` and `k8s.pod.name`; Splunk Connect for Kubernetes writes `namespace` and `pod`",

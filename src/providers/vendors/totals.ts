@@ -1,6 +1,6 @@
 // Converts a vendor's counts per time bucket into cumulative counters.
 
-import { getBucketStart } from '../../model/buckets.ts';
+import { getTimeBucketStart } from '../../model/buckets.ts';
 import type { Series } from '../../model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import type { PointsByRole, VendorPoint } from './poll.ts';
@@ -31,7 +31,7 @@ export const EMPTY_TOTALS: CumulativeTotals = { until: null, requests: new Map()
 export const sumPointsByBucket = (points: readonly VendorPoint[], bucketMs: Ms): ReadonlyMap<Ms, number> => {
   const sums = new Map<Ms, number>();
   for (const { at, value } of points) {
-    const start = getBucketStart({ bucketMs }, at);
+    const start = getTimeBucketStart({ bucketMs }, at);
     sums.set(start, (sums.get(start) ?? 0) + value);
   }
   return sums;

@@ -9,9 +9,9 @@ import { EXTERNAL_METRICS_GROUP } from './external-metrics.ts';
 import type { EndpointOptions } from './provider.ts';
 import { createEndpointMetricsProvider } from './provider.ts';
 
-const isEndpointQuery = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
-const listNonEndpointQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>
-  queries.filter((query) => !isEndpointQuery(query));
+const isWebOrExternalMetricQuery = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
+const excludeWebAndExternalQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>
+  queries.filter((query) => !isWebOrExternalMetricQuery(query));
 
 /** The scrape interval that is assumed if the metrics provider reports none. */
 const DEFAULT_SCRAPE_INTERVAL_MS = 15_000;
@@ -40,7 +40,7 @@ const mergeProviderChecks = (
  * Wraps a metrics provider so that metrics with a web URL, or from the External Metrics API, are read from there. All
  * other metrics still go to the wrapped provider.
  */
-export const withEndpointMetrics = (
+export const withWebAndExternalMetrics = (
   baseProvider: MetricsProvider | null,
   options: EndpointOptions,
 ): MetricsProvider => {
@@ -48,31 +48,32 @@ export const withEndpointMetrics = (
   const createDispatcher =
     (method: 'sample' | 'readHistory'): MetricsProvider['sample'] =>
     async (queries, ...args) => {
-      if (!queries.some(isEndpointQuery)) return baseProvider?.[method](queries, ...args) ?? [];
-      const baseSamples = queries.every(isEndpointQuery)
+      if (!queries.some(isWebOrExternalMetricQuery)) return baseProvider?.[method](queries, ...args) ?? [];
+      const baseSamples = queries.every(isWebOrExternalMetricQuery)
         ? []
-        : (baseProvider?.[method](listNonEndpointQueries(queries), ...args) ?? []);
+        : (baseProvider?.[method](excludeWebAndExternalQueries(queries), ...args) ?? []);
       return (
-        await Promise.all([baseSamples, endpointProvider[method](queries.filter(isEndpointQuery), ...args)])
+        await Promise.all([baseSamples, endpointProvider[method](queries.filter(isWebOrExternalMetricQuery), ...args)])
       ).flat();
     };
   return {
     ...baseProvider,
     readAhead: async (queries, signal) => {
-      if (queries.every(isEndpointQuery)) return null;
-      return baseProvider?.readAhead?.(listNonEndpointQueries(queries), signal) ?? null;
+      if (queries.every(isWebOrExternalMetricQuery)) return null;
+      return baseProvider?.readAhead?.(excludeWebAndExternalQueries(queries), signal) ?? null;
     },
     sample: createDispatcher('sample'),
     readHistory: createDispatcher('readHistory'),
     check: async (queries, signal) => {
-      if (baseProvider !== null && !queries.some(isEndpointQuery)) return baseProvider.check(queries, signal);
-      const endpointCheck = endpointProvider.check(queries.filter(isEndpointQuery), signal);
-      if (baseProvider === null || queries.every(isEndpointQuery)) return endpointCheck;
-      const baseCheck = await baseProvider.check(listNonEndpointQueries(queries), signal);
+      if (baseProvider !== null && !queries.some(isWebOrExternalMetricQuery))
+        return baseProvider.check(queries, signal);
+      const endpointCheck = endpointProvider.check(queries.filter(isWebOrExternalMetricQuery), signal);
+      if (baseProvider === null || queries.every(isWebOrExternalMetricQuery)) return endpointCheck;
+      const baseCheck = await baseProvider.check(excludeWebAndExternalQueries(queries), signal);
       return mergeProviderChecks(baseCheck, await endpointCheck);
     },
     describeMissingInputs: (metrics) => {
-      if (baseProvider === null && !metrics.every(isEndpointQuery)) return '`prometheus` or `scrape`';
+      if (baseProvider === null && !metrics.every(isWebOrExternalMetricQuery)) return '`prometheus` or `scrape`';
       const needsWebInput = metrics.some(
         ({ endpoint }) => endpoint?.kind === 'web' && resolveWebUrl(endpoint.url, options.web) === null,
       );

@@ -1,11 +1,11 @@
 // Fetches a web endpoint's JSON response, and reads metrics from it by JSON path.
 
 import type { WebSpec } from '../../model/endpoint.ts';
-import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, resolveWebUrl } from '../../model/endpoint.ts';
+import { hasPathTraversal, isUnderWebBaseUrl, parseServiceAddress, resolveWebUrl } from '../../model/endpoint.ts';
 import type { BoundQuery, Series } from '../../model/sample.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Http, HttpResult } from '../../ports/http.ts';
-import { parseJsonPath, readNumbersAtPath, suggestJsonKey } from '../../util/json-path.ts';
+import { parseJsonPath, readNumbersAtJsonPath, suggestJsonKey } from '../../util/json-path.ts';
 import type { Ms, Result } from '../../util/units.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { MissingValue, SampleResult } from './sample-result.ts';
@@ -36,7 +36,7 @@ const sendWebRequest = async (
   url: string,
   signal: AbortSignal,
 ): Promise<HttpResult> => {
-  const { headers: userHeaders = [], ca = null } = web !== undefined && isUnderWebUrl(url, web) ? web : {};
+  const { headers: userHeaders = [], ca = null } = web !== undefined && isUnderWebBaseUrl(url, web) ? web : {};
   const service = parseServiceAddress(url);
   if (service === null) {
     const headers = [
@@ -109,7 +109,7 @@ const readNumberAtJsonPath = (content: unknown, text: string): Result<number, Mi
     suggestedKey === null
       ? 'Use the path of a single number in the response, or compare a string: `$.status == "ok"`.'
       : `Did you mean \`${suggestedKey}\`?`;
-  return requireSingleNumber(readNumbersAtPath(content, path.value), `\`${text}\``, advice);
+  return requireSingleNumber(readNumbersAtJsonPath(content, path.value), `\`${text}\``, advice);
 };
 
 const readCountAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {

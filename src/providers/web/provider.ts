@@ -3,7 +3,7 @@ import { createFinding } from '../../findings/finding.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
-import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import type { Ms } from '../../util/units.ts';
 import { problem } from '../../util/units.ts';
 import { createNoDataSample } from '../samples.ts';
@@ -12,7 +12,7 @@ import { readExternalMetric } from './external-metrics.ts';
 import type { CountHistory, JsonResult, WebRequestOptions } from './json-endpoint.ts';
 import { evaluateWebQuery, fetchEndpointJson } from './json-endpoint.ts';
 import type { SampleResult } from './sample-result.ts';
-import { buildMissingValueFinding, convertResultToSample } from './sample-result.ts';
+import { buildMissingValueFinding, convertEndpointResultToSample } from './sample-result.ts';
 
 export type EndpointOptions = WebRequestOptions & ExternalMetricOptions & { readonly clock: Pick<Clock, 'now'> };
 
@@ -68,7 +68,7 @@ const checkCountersNeverDecrease = ([query, result]: QueryWithResult): readonly 
   const advice =
     'Return a cumulative total for all pods of a version. Use `scrape` for per-pod counters, or `query` for a value over a recent window.';
   const message = "The endpoint's counters for stable decreased between two responses.";
-  return [createFinding('counter-decreases', formatQueryLocation(query), message, advice)];
+  return [createFinding('counter-decreases', formatMetricFindingLocation(query), message, advice)];
 };
 
 /** Estimates the delay between a weight change and the first value that can reflect it. */
@@ -77,7 +77,7 @@ const estimateMetricDelay = ([query, result]: QueryWithResult, now: Ms): Ms => {
   return Math.max(MIN_EXTERNAL_METRIC_DELAY_MS, result.ok && result.value.kind === 'value' ? now - result.value.at : 0);
 };
 
-const checkEndpointQueries = async (
+const checkWebAndExternalQueries = async (
   poll: Poller,
   queries: readonly BoundQuery[],
   now: Ms,
@@ -114,12 +114,12 @@ export const createEndpointMetricsProvider = (options: EndpointOptions): Metrics
   const poll = createEndpointPoller(options);
   const counts: CountHistory = new Map();
   return {
-    check: (queries, signal) => checkEndpointQueries(poll, queries, options.clock.now(), signal),
+    check: (queries, signal) => checkWebAndExternalQueries(poll, queries, options.clock.now(), signal),
     sample: async (queries, _from, to, signal) => {
       // Counts from before the rollout, when only stable is polled, are not kept. Stable would otherwise have minutes
       // of data that the canary lacks.
       const history = queries.some(({ arm }) => arm === 'canary') ? counts : new Map();
-      return (await poll(queries, to, history, signal)).map((entry) => convertResultToSample(...entry));
+      return (await poll(queries, to, history, signal)).map((entry) => convertEndpointResultToSample(...entry));
     },
     readHistory: async (queries) =>
       queries.filter(({ kind }) => kind !== 'measured').map((query) => createNoDataSample(query, 'empty')),

@@ -4,7 +4,7 @@ import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { createFinding } from '../../findings/finding.ts';
 import type { BoundQuery, Sample } from '../../model/sample.ts';
-import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import type { Ms, Result } from '../../util/units.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
@@ -54,14 +54,14 @@ export const requireSingleNumber = (
     : problem({ kind: 'no-data', why: 'nan', message: `${subject} is not a number`, advice });
 };
 
-export const convertResultToSample = (query: BoundQuery, result: SampleResult): Sample => {
+export const convertEndpointResultToSample = (query: BoundQuery, result: SampleResult): Sample => {
   if (result.ok) return result.value;
   return result.problem.kind === 'no-data'
     ? createNoDataSample(query, result.problem.why)
     : createErrorSample(query, result.problem);
 };
 
-const selectRuleForMissingValue = (missingValue: MissingValue): RuleId => {
+const selectFindingIdForMissingMetric = (missingValue: MissingValue): RuleId => {
   if (missingValue.kind === 'error')
     return missingValue.code === 'metric-invalid' ? 'query-rejected' : 'metrics-provider-unreachable';
   return missingValue.why === 'several' ? 'query-several-series' : 'query-no-data';
@@ -72,8 +72,8 @@ export const buildMissingValueFinding = (query: BoundQuery, missingValue: Missin
   // explanation does not apply to a counter, which must always be a number.
   const isIdle = missingValue.kind === 'no-data' && missingValue.why === 'nan' && query.kind === 'measured';
   return createFinding(
-    isIdle ? 'query-nan' : selectRuleForMissingValue(missingValue),
-    formatQueryLocation(query),
+    isIdle ? 'query-nan' : selectFindingIdForMissingMetric(missingValue),
+    formatMetricFindingLocation(query),
     `Could not read the metric for stable: ${missingValue.message}.`,
     missingValue.advice,
   );

@@ -7,7 +7,7 @@ import { formatWeight } from '../../util/format.ts';
  * Describes the current activity of the external controller (Flagger or Argo Rollouts), as a clause that starts with
  * its name.
  */
-export const describeControllerStatus = ({ plan, followed, paused }: Rollout): string => {
+export const describeExternalControllerStatus = ({ plan, followed, paused }: Rollout): string => {
   const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED_STATUS;
   const activity = {
     unnoticed: 'has not picked it up yet',
@@ -40,13 +40,13 @@ type LogLine = Pick<JournalEntry, 'level' | 'text'>;
 const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => {
   const lines: LogLine[] = [];
   if (rollout.reason !== null) lines.push({ level: 'info', text: rollout.reason.text });
-  lines.push({ level: 'info', text: describeControllerStatus(rollout) });
+  lines.push({ level: 'info', text: describeExternalControllerStatus(rollout) });
   for (const text of rollout.warnings) lines.push({ level: 'warning', text });
   return lines;
 };
 
 /** Builds log entries for the changes between two polls of a release that Flagger or Argo Rollouts runs. */
-export const buildControllerJournalEntries = (before: Rollout | null, after: Rollout): readonly JournalEntry[] => {
+export const buildExternalControllerLogEntries = (before: Rollout | null, after: Rollout): readonly JournalEntry[] => {
   const previousTexts = before === null ? [] : listReleaseStatusLines(before).map(({ text }) => text);
   const commandLines = after.asked
     .filter(({ id }) => before?.asked.some((command) => command.id === id) !== true)

@@ -20,7 +20,7 @@ import {
   messageToInlineText,
 } from '../inline.ts';
 import { formatUtcTimeToMinute } from '../numbers.ts';
-import { renderDryRunResults, renderRolloutSubjectLine } from '../sections.ts';
+import { renderDryRunResults, renderRolloutNameAndVersionsLine } from '../sections.ts';
 import { formatOldAndNewVersion } from '../subject.ts';
 import { renderStepTable } from '../table.ts';
 
@@ -53,7 +53,10 @@ const renderControllerChecksTable = (checks: readonly ControllerCheck[], title: 
  * Explains that Flagger or Argo Rollouts runs the steps and checks, and which of the workflow's metrics can also abort
  * the release.
  */
-export const describeControllerRole = ({ metrics }: Plan, { title, object }: PlannedController): InlineText => {
+export const describeWhatExternalControllerRuns = (
+  { metrics }: Plan,
+  { title, object }: PlannedController,
+): InlineText => {
   const workflowMetricsNote =
     metrics.length === 0
       ? inlineText``
@@ -67,7 +70,7 @@ export const describeControllerRole = ({ metrics }: Plan, { title, object }: Pla
 const formatNextStepAdvice = (text: string | null): InlineText | null =>
   text === null ? null : inlineText`${boldText(inlineText`What to do next`)}: ${messageToInlineText(text)}.`;
 
-const describeControllerRollback = (rollout: Rollout, title: string): readonly (InlineText | null)[] => {
+const describeExternalControllerRollback = (rollout: Rollout, title: string): readonly (InlineText | null)[] => {
   const { reason, plan, metrics } = rollout;
   if (reason === null || reason.code === 'superseded') return [];
   return [
@@ -78,11 +81,14 @@ const describeControllerRollback = (rollout: Rollout, title: string): readonly (
   ];
 };
 
-const describeControllerRelease = (rollout: Rollout, { title }: PlannedController): readonly (InlineText | null)[] => {
+const describeExternalControllerRelease = (
+  rollout: Rollout,
+  { title }: PlannedController,
+): readonly (InlineText | null)[] => {
   const { weight = null, phase, doing = null } = rollout.followed?.standing ?? {};
   switch (rollout.phase) {
     case 'rolled-back':
-      return describeControllerRollback(rollout, title);
+      return describeExternalControllerRollback(rollout, title);
     case 'left':
       return [
         inlineText`A job with ${inlineCode('command: sweep')} updates this report. A job with ${inlineCode('command: resume')} follows the release again.`,
@@ -136,7 +142,7 @@ const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedContr
  * Returns the rollout as a report shows it after the job has ended. Flagger or Argo Rollouts keeps going without the
  * job, so the rollout is shown as progressing instead of paused. Metrics whose verdict is still pending are left out.
  */
-const toUnmonitoredRollout = (rollout: Rollout): Rollout => ({
+const toRolloutDisplayedAsProgressing = (rollout: Rollout): Rollout => ({
   ...rollout,
   phase: 'progressing',
   steps: rollout.steps.map((step) => ({
@@ -146,20 +152,20 @@ const toUnmonitoredRollout = (rollout: Rollout): Rollout => ({
 });
 
 /** Builds the always-visible report sections for a release that Flagger or Argo Rollouts runs. */
-export const buildControllerReleaseSections = (
+export const buildExternalControllerReportSections = (
   rollout: Rollout,
   controller: PlannedController,
   now: Ms,
 ): readonly (ReportSection | null)[] => {
   const lines = [
-    ...describeControllerRelease(rollout, controller),
+    ...describeExternalControllerRelease(rollout, controller),
     describeUnmonitoredPeriod(rollout, now),
-    describeControllerRole(rollout.plan, controller),
+    describeWhatExternalControllerRuns(rollout.plan, controller),
   ];
-  const displayedRollout: Rollout = rollout.phase === 'left' ? toUnmonitoredRollout(rollout) : rollout;
+  const displayedRollout: Rollout = rollout.phase === 'left' ? toRolloutDisplayedAsProgressing(rollout) : rollout;
   const hasSteps = rollout.plan.steps.length > 0 && (rollout.steps.length > 0 || rollout.phase !== 'rolled-back');
   return [
-    buildReportSection(null, [renderRolloutSubjectLine(rollout, now)]),
+    buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, now)]),
     buildReportSection(null, [
       ...lines.filter((line) => line !== null).map(inlineTextToMarkdown),
       ...renderDryRunResults(rollout),
@@ -172,5 +178,5 @@ export const buildControllerReleaseSections = (
   ];
 };
 
-export const buildControllerAnalysisSection = (rollout: Rollout): ReportSection | null =>
+export const buildExternalControllerAnalysisSection = (rollout: Rollout): ReportSection | null =>
   buildReportSection(inlineText`Analysis details`, renderMetricDetails(rollout));

@@ -73,7 +73,7 @@ const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonl
  * an event contains the step, not the time at which the wait began. These controllers do not report that time, so each
  * job would compute a different key for the same wait.
  */
-const listControllerWaitEvents = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
+const listExternalControllerWaitEvents = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
   waits.flatMap((wait): readonly ReleaseEvent[] => {
     if (wait.kind !== 'approval' && wait.kind !== 'paused') return [];
     const needsAttention = wait.kind === 'approval';
@@ -97,7 +97,7 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
   // few minutes therefore alerts only once. A new command that ends in a halt alerts again.
   if (phase === 'halted')
     return [{ ...buildReleaseEndedEvent(phase, at, text), key: `halted-${rollout.asked.length}` }];
-  if (rollout.followed !== undefined) return listControllerWaitEvents(rollout, text);
+  if (rollout.followed !== undefined) return listExternalControllerWaitEvents(rollout, text);
   const hasWaitOfKind = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
   const events: ReleaseEvent[] = [];
   if (paused !== null && hasWaitOfKind('paused')) {
@@ -138,14 +138,14 @@ export const buildReleaseNotification = (subject: ReportSubject, run: RunInfo, n
       // without changes, and its chat message would then show it as in progress forever.
       if (subject.rollout.followed?.standing.phase === 'unnoticed' && subject.rollout.finishedAt === null) return null;
       return assembleNotification(
-        buildRolloutFacts(subject.rollout),
+        buildRolloutNotificationFields(subject.rollout),
         buildRolloutChatLines(subject.rollout),
         (headline) => listRolloutEvents(subject.rollout, headline, now),
       );
     case 'first-release':
       if (subject.times === null) return null;
       return assembleNotification(
-        buildReleaseFacts(subject, run),
+        buildReleaseNotificationFields(subject, run),
         buildFirstReleaseChatLines(subject, run),
         (headline) => listFirstReleaseEvents(subject, run, headline),
       );
@@ -156,12 +156,12 @@ export const buildReleaseNotification = (subject: ReportSubject, run: RunInfo, n
 
 const RUNNING_FACTS = { status: 'running', reasonCode: null, reason: null } as const;
 
-const buildRolloutFacts = (rollout: Rollout): ReleaseFacts => ({
-  ...buildReleaseFacts({ kind: 'finished', rollout }, rollout.plan.run),
+const buildRolloutNotificationFields = (rollout: Rollout): ReleaseFacts => ({
+  ...buildReleaseNotificationFields({ kind: 'finished', rollout }, rollout.plan.run),
   ...(isTerminalPhase(rollout.phase) ? {} : RUNNING_FACTS),
 });
 
-const buildReleaseFacts = (outcome: RunOutcome, run: RunInfo): ReleaseFacts => {
+const buildReleaseNotificationFields = (outcome: RunOutcome, run: RunInfo): ReleaseFacts => {
   const { rollout, status, reasonCode, reason, steps, harm } = buildResultOutput(outcome);
   return {
     id: rollout?.id ?? '',

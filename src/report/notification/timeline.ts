@@ -22,7 +22,7 @@ const WAIT_SPAN_NAMES: Readonly<Record<Wait['kind'], string>> = {
   approval: 'wait for approval',
 };
 
-export const listCurrentActivities = ({ phase, step, stage, waits, plan }: Rollout): readonly Activity[] => {
+export const listActiveTimelineSpans = ({ phase, step, stage, waits, plan }: Rollout): readonly Activity[] => {
   const isStep = phase === 'progressing';
   const name = isStep ? `step ${step + 1}: ${formatWeight(plan.steps[step]?.weight ?? 0)}` : PHASE_SPAN_NAMES[phase];
   if (name === undefined) return [];

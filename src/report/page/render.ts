@@ -186,7 +186,7 @@ const dedupeByKey = <Value>(values: readonly Value[], getKey: (value: Value) => 
  * Collects the status page's entries from all clusters. Duplicates are removed, because two workflow steps may have
  * read the same namespace.
  */
-const collectFromSnapshots = <Value extends Pick<OpenRolloutSummary, 'namespace' | 'deployment'>>(
+const collectStatusPageEntries = <Value extends Pick<OpenRolloutSummary, 'namespace' | 'deployment'>>(
   snapshots: readonly StatusPageSnapshot[],
   pick: (snapshot: StatusPageSnapshot) => readonly Value[] | null,
 ): readonly WithCluster<Value>[] =>
@@ -246,9 +246,9 @@ export const renderStatusPage = ({ snapshots: allSnapshots, history, expected, p
     ...allSnapshots.filter(({ open }) => open === null).map(({ cluster }) => cluster),
   ]);
   const rankByStatus = ({ standing }: OpenRolloutSummary): number => RELEASE_STATUSES_WORST_FIRST.indexOf(standing);
-  const open = collectFromSnapshots(snapshots, (a) => a.open).toSorted((a, b) => rankByStatus(a) - rankByStatus(b));
+  const open = collectStatusPageEntries(snapshots, (a) => a.open).toSorted((a, b) => rankByStatus(a) - rankByStatus(b));
   const stable = Map.groupBy(
-    collectFromSnapshots(snapshots, (snapshot) => snapshot.stable),
+    collectStatusPageEntries(snapshots, (snapshot) => snapshot.stable),
     formatNamespacedName,
   );
   const notices = [

@@ -38,7 +38,7 @@ const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
  * Returns the metric to query for requests that bypass the route. It is queried only while stable is being updated and
  * the route sends it no traffic.
  */
-export const listBypassMetrics = ({ plan, stage, traffic, undoes }: Rollout): readonly string[] => {
+export const listMetricsForBypassTrafficQuery = ({ plan, stage, traffic, undoes }: Rollout): readonly string[] => {
   const metric = findRequestCountMetric(plan);
   const isStableUnrouted =
     hasStageFlag(stage, 'awaitsUpdatedStable') && traffic.verified?.canary === ALL_TRAFFIC && !undoes;
@@ -49,28 +49,28 @@ export const listBypassMetrics = ({ plan, stage, traffic, undoes }: Rollout): re
  * Returns the time from which any request to stable must have bypassed the route, because stable has been drained. That
  * is one drain period after the stage began, but at most five minutes ago.
  */
-const getBypassWindowStart = ({ stage, plan }: Rollout, now: Ms): Ms =>
+const getBypassTrafficCountingStartTime = ({ stage, plan }: Rollout, now: Ms): Ms =>
   Math.max(stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs), now - MAX_LOOKBACK_MS);
 
 /**
  * Returns the earliest useful time to query for requests that bypass the route: two scrapes after stable should have
  * drained.
  */
-export const getBypassQueryDueTime = ({ stage, plan }: Rollout): Ms =>
+export const getBypassTrafficQueryDueTime = ({ stage, plan }: Rollout): Ms =>
   stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs) + 2 * Math.max(1_000, plan.timings.counterMs);
 
 /** Returns the start of the time range in which to query for requests that bypass the route. */
-export const getBypassQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
-  Math.min(now, getBypassWindowStart(rollout, now));
+export const getBypassTrafficQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
+  Math.min(now, getBypassTrafficCountingStartTime(rollout, now));
 
 /**
  * Records the requests that reached stable although the route sends it no traffic. The new count replaces the previous
  * one, because each query covers the whole time range.
  */
 export const recordBypassTraffic = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
-  const [name] = listBypassMetrics(rollout);
+  const [name] = listMetricsForBypassTrafficQuery(rollout);
   const sample = samples.find(({ metric, arm }) => metric === name && arm === 'stable');
-  const since = getBypassWindowStart(rollout, now);
+  const since = getBypassTrafficCountingStartTime(rollout, now);
   const intervalMs = Math.max(1_000, rollout.plan.timings.counterMs);
   const rescheduled: Rollout = {
     ...rollout,
@@ -94,7 +94,7 @@ export const recordBypassTraffic = (rollout: Rollout, samples: readonly Sample[]
  * Estimates the requests per second that bypassed the route during a step. Returns 0 unless stable's share exceeded its
  * weight by more than chance explains.
  */
-const estimateBypassRate = (
+const estimateRequestRateBypassingRoute = (
   plan: Plan,
   { weight, observedShare, metrics, startedAt, verifiedAt, endedAt }: StepRecord,
 ): number => {
@@ -125,7 +125,7 @@ export const findBypassTraffic = ({ plan, outside, steps }: Rollout): BypassTraf
   }
   const lastPassedStep = steps.findLast(({ verdict }) => verdict === 'passed');
   if (lastPassedStep === undefined) return null;
-  const perSecond = estimateBypassRate(plan, lastPassedStep);
+  const perSecond = estimateRequestRateBypassingRoute(plan, lastPassedStep);
   return perSecond === 0 ? null : { perSecond, at: lastPassedStep.weight };
 };
 

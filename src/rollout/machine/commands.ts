@@ -53,7 +53,8 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
       if (rollout.committedAt !== null && !isPromotionStopped(rollout)) return 'the rollout is already being promoted';
       return findApproverProblem(rollout, command.by);
     case 'abort':
-      if (rollout.committedAt === null || isAtUserDeployStep(rollout) || isReopenedHaltUndoable(rollout)) return null;
+      if (rollout.committedAt === null || isAtUserDeployStep(rollout) || canUndoHaltedPromotionAfterTakeover(rollout))
+        return null;
       return rollout.haltedBy === undefined || canUndoPromotion(rollout)
         ? 'stable is already being updated. When the promotion has finished, run `command: rollback` to restore the previous version'
         : 'the new version serves all traffic, and only the cleanup is left. Finish it with `command: promote`. After that, `command: rollback` releases the previous version';
@@ -67,7 +68,7 @@ export const isAtUserDeployStep = ({ stage }: Rollout): boolean => hasStageFlag(
  * True if a run has just taken over a halted promotion, has not polled the cluster yet, and can still undo the
  * promotion.
  */
-const isReopenedHaltUndoable = (rollout: Rollout): boolean =>
+const canUndoHaltedPromotionAfterTakeover = (rollout: Rollout): boolean =>
   rollout.haltedBy !== undefined && rollout.observation === null && canUndoPromotion(rollout);
 
 /**

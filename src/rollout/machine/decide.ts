@@ -3,7 +3,7 @@
 
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
-import { describeStableRequirement, findUnmetStableRequirement } from '../../model/serving.ts';
+import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../../model/serving.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
@@ -18,7 +18,7 @@ import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } f
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 import { describeMissingStableData } from './phases/promoting.ts';
 import { findFreshObservation, isTrafficSplitByRouter, type StageDefinition } from './phases/stage-definition.ts';
-import { decideFromStableVersion } from './read-stable.ts';
+import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
 import { recordRolloutEvent } from './record.ts';
 import {
   enterPhase,
@@ -63,10 +63,10 @@ export const applyRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollou
   if (event.kind === 'commanded') current = handleRolloutCommand(current, event.command, now);
   current = updateStepRecord(current, now);
 
-  let next = makeOneTransition(current, now);
+  let next = makeNextStateTransition(current, now);
   while (next !== current) {
     current = next;
-    next = makeOneTransition(current, now);
+    next = makeNextStateTransition(current, now);
   }
   return withDueEffects({ ...current, waits: listActiveWaits(current, now) }, now);
 };
@@ -79,9 +79,9 @@ const isStaleEvent = (rollout: Rollout, event: RolloutEvent): boolean =>
  * otherwise leave no trace in a successful report.
  */
 const withStableOutageWarning = (rollout: Rollout): Rollout => {
-  const requirement = findUnmetStableRequirement(rollout);
+  const requirement = findUnmetNeedForReadyStablePod(rollout);
   if (requirement === null) return rollout;
-  const warning = `Stable lost all ready pods. ${describeStableRequirement(requirement)}`;
+  const warning = `Stable lost all ready pods. ${describeRouterNeedForReadyStablePod(requirement)}`;
   return rollout.warnings.includes(warning) ? rollout : { ...rollout, warnings: [...rollout.warnings, warning] };
 };
 
@@ -89,21 +89,21 @@ const withStableOutageWarning = (rollout: Rollout): Rollout => {
  * Makes at most one transition, such as handling a failure or entering the next stage. Returns the same object if
  * nothing changes, which ends the loop in `applyRolloutEvent`.
  */
-const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
+const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   const definition = findStageDefinition(rollout);
   if (definition === null || isTerminalPhase(rollout.phase)) return rollout;
   const failover = findFailoverDuringStableWait(rollout);
   if (failover !== null) return startFailover(rollout, failover, rollout.observation, now);
   const failure = findRolloutFailure(rollout, now);
   if (failure !== null) return handleStageFailure(rollout, definition.onFailure, failure, now);
-  if (rollout.stage.name === 'read-stable') return decideFromStableVersion(rollout, now);
+  if (rollout.stage.name === 'read-stable') return finishOrUndoPromotionByStableVersion(rollout, now);
   if (hasCanaryBackendReappeared(rollout)) return restoreRouteAgain(rollout, now);
   if (isCanaryUndersized(rollout)) return enterStageByName(rollout, 'scale', now);
-  if (hasSweepSampledMetrics(rollout, now)) return stayPaused(rollout, now);
+  if (hasSweepSampledMetrics(rollout, now)) return keepRolloutPaused(rollout, now);
   if (definition.waitingFor(rollout, now) !== null || isBlockedBySuspectMetric(rollout)) return rollout;
   if (rollout.paused === null || !wouldRaiseWeightNext(rollout)) return enterNextStage(rollout, now);
   if (rollout.stage.name === 'all-traffic' && !wereAllMetricsQueriedInStage(rollout, now)) return rollout;
-  return stayPaused(rollout, now);
+  return keepRolloutPaused(rollout, now);
 };
 
 /**
@@ -176,7 +176,7 @@ const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
  * Keeps a paused rollout in its current stage. If `sweep` reopened the rollout only to sample its metrics, the job ends
  * and the rollout stays paused.
  */
-const stayPaused = (rollout: Rollout, now: Ms): Rollout => {
+const keepRolloutPaused = (rollout: Rollout, now: Ms): Rollout => {
   if (!rollout.checks || rollout.paused === null) return rollout;
   const { by } = rollout.paused;
   const text = `The rollout is still paused (${by})`;

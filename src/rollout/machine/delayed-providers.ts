@@ -1,13 +1,16 @@
 // Handles metrics providers whose data arrives late, in time buckets.
-import { getDelayedProviderEvidenceStart, type MetricUpdate } from '../../analysis/counted.ts';
+import { getFirstAnalysedTimeBucketStart, type MetricUpdate } from '../../analysis/counted.ts';
 import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
-import { findAwaitedMetricsProvider, findDelayedErrorCountProvider } from '../../analysis/providers/planned-buckets.ts';
 import {
-  getBucketStart,
-  getFirstFullBucketEnd,
+  findDelayedErrorCountProvider,
+  findDelayedMetricsProviderToAwait,
+} from '../../analysis/providers/planned-buckets.ts';
+import {
+  getFirstFullTimeBucketEnd,
   getLastCompleteBucketEnd,
-  getNextBucketBoundary,
   getNextBucketCompleteTime,
+  getNextTimeBucketBoundary,
+  getTimeBucketStart,
   type TimeBuckets,
 } from '../../model/buckets.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
@@ -27,17 +30,17 @@ import type { Ms, VersionRole } from '../../util/units.ts';
 const getStaleDataThresholdMs = ({ bucketMs }: TimeBuckets): Ms => Math.max(60_000, 3 * bucketMs);
 
 /** Returns the end of the first time bucket that contains only traffic at the current weight. */
-const getFirstBucketEndAtWeight = ({ stage }: Rollout, provider: TimeBuckets): Ms =>
-  getFirstFullBucketEnd(provider, stage.verifiedAt ?? stage.since);
+const getFirstTimeBucketEndAtCurrentWeight = ({ stage }: Rollout, provider: TimeBuckets): Ms =>
+  getFirstFullTimeBucketEnd(provider, stage.verifiedAt ?? stage.since);
 
 /** Returns the time up to which the metrics provider must have data before the stage may end. */
 const getRequiredMetricDataEndTime = (rollout: Rollout, provider: TimeBuckets): Ms =>
   Math.max(
-    getFirstBucketEndAtWeight(rollout, provider),
-    hasStageFlag(rollout.stage, 'holdsStep') ? getNextBucketBoundary(provider, rollout.stage.countedUntil) : 0,
+    getFirstTimeBucketEndAtCurrentWeight(rollout, provider),
+    hasStageFlag(rollout.stage, 'holdsStep') ? getNextTimeBucketBoundary(provider, rollout.stage.countedUntil) : 0,
   );
 
-const getLastReportedBucketEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>
+const getLastReportedTimeBucketEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>
   toldUntil?.[getVersionUnderTest(rollout)] ?? 0;
 
 /**
@@ -45,7 +48,7 @@ const getLastReportedBucketEnd = (rollout: Rollout, { toldUntil }: MetricState):
  * waiting for such a provider.
  */
 export const getProviderDataReadyTime = (rollout: Rollout): Ms => {
-  const provider = findAwaitedMetricsProvider(rollout.plan);
+  const provider = findDelayedMetricsProviderToAwait(rollout.plan);
   return provider === null ? 0 : getRequiredMetricDataEndTime(rollout, provider) + provider.delayMs;
 };
 
@@ -59,7 +62,10 @@ export const isAwaitingDelayedData = (rollout: Rollout, { store }: MetricSpec, {
  */
 export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
   const { store, name, onNoData } = spec;
-  if (store === undefined || getLastReportedBucketEnd(rollout, state) >= getRequiredMetricDataEndTime(rollout, store))
+  if (
+    store === undefined ||
+    getLastReportedTimeBucketEnd(rollout, state) >= getRequiredMetricDataEndTime(rollout, store)
+  )
     return null;
   if (isAwaitingDelayedData(rollout, spec, state))
     return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
@@ -72,7 +78,8 @@ export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, 
  * reported one full bucket at that weight.
  */
 export const hasDataForCurrentWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
-  store === undefined || getLastReportedBucketEnd(rollout, state) >= getFirstBucketEndAtWeight(rollout, store);
+  store === undefined ||
+  getLastReportedTimeBucketEnd(rollout, state) >= getFirstTimeBucketEndAtCurrentWeight(rollout, store);
 
 const getNewestSampleTime = (sample: Sample | undefined): Ms => {
   if (sample?.kind === 'value') return sample.at;
@@ -109,9 +116,9 @@ const dropDataBeforeCanaryStart = (
   const sample = getSample(version);
   if (sample?.kind !== 'counters' || getVersionUnderTest(rollout) === 'stable') return sample;
   const { plan, steps, startedAt } = rollout;
-  const boundary = getBucketStart(
+  const boundary = getTimeBucketStart(
     provider,
-    plan.target.mirrors ? getDelayedProviderEvidenceStart(rollout, provider) : (steps[0]?.startedAt ?? startedAt),
+    plan.target.mirrors ? getFirstAnalysedTimeBucketStart(rollout, provider) : (steps[0]?.startedAt ?? startedAt),
   );
   const since = mayHoldEarlierCanaryFailures(rollout, provider, getSample('canary'), boundary)
     ? boundary + provider.bucketMs
@@ -136,12 +143,12 @@ export const recordDelayedSamples = (
   { getSample, queriedAt, now, recordSamples }: DelayedPoll,
 ): MetricUpdate => {
   const subjectSample = getSample(getVersionUnderTest(rollout));
-  const firstBucketEnd = getFirstBucketEndAtWeight(rollout, provider);
+  const firstBucketEnd = getFirstTimeBucketEndAtCurrentWeight(rollout, provider);
   const completeUntil = getLastCompleteBucketEnd(provider, queriedAt);
   // Each time bucket counts as one measurement, even if several polls return it.
   const isOld =
     subjectSample?.kind === 'value' &&
-    (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedBucketEnd(rollout, before));
+    (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedTimeBucketEnd(rollout, before));
   const { metric, dropped } = isOld
     ? { metric: before, dropped: [] }
     : recordSamples((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));

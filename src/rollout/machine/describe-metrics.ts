@@ -32,7 +32,7 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
     }
     return values.length === 0 ? 'no value yet' : values.join(', ');
   }
-  const missingText = describeMissingCounts(rollout, spec, now);
+  const missingText = describeZeroRequestCount(rollout, spec, now);
   if (versions.every((version) => state.step[version].requests === 0)) return missingText;
   const slowSuffix = spec.kind === 'latency' ? ' slow' : '';
   const rates: string[] = [];
@@ -48,7 +48,7 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
  * Explains a request count of zero. There may still be traffic, because a counter's increase takes two scrapes, and a
  * new pod must first be discovered.
  */
-const describeMissingCounts = ({ stage, plan }: Rollout, spec: PlannedMetric, now: Ms): string => {
+const describeZeroRequestCount = ({ stage, plan }: Rollout, spec: PlannedMetric, now: Ms): string => {
   if (spec.kind !== 'measured' && spec.store !== undefined) return 'waiting for the metrics provider';
   const isEarly = now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
   return isEarly ? 'waiting for the next scrape' : 'request counters have not increased';

@@ -2,12 +2,12 @@
 
 import { listCopiedResources } from '../../kube/objects/managed.ts';
 import { formatObjectRef } from '../../kube/objects/objects.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
-import { describeCohort } from '../../model/cohort-text.ts';
+import { routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
+import { describeRoutingHeaderOrCookie } from '../../model/cohort-text.ts';
 import { formatLoadRequest } from '../../model/load.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Rollout, StageName } from '../../model/rollout.ts';
-import { findReadyStableRequirement } from '../../model/serving.ts';
+import { findRouterNeedForReadyStablePod } from '../../model/serving.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { VerificationLevel } from '../../model/traffic.ts';
 import { describeCanaryStart } from '../../model/workload-kind.ts';
@@ -27,8 +27,8 @@ const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
 };
 
 const describeTrafficShift = ({ traffic: { wanted }, plan: { target } }: Rollout): string => {
-  if (hasMatchCohort(target) && wanted.cohort !== null)
-    return `Routing requests with ${describeCohort(wanted.cohort)} to the canary`;
+  if (routesUsersByHeaderOrCookie(target) && wanted.cohort !== null)
+    return `Routing requests with ${describeRoutingHeaderOrCookie(wanted.cohort)} to the canary`;
   if (wanted.mirror > 0) return `Mirroring ${formatWeight(wanted.mirror)} of requests to the canary`;
   if (target.selectors === undefined) return `Setting canary weight to ${formatWeight(wanted.canary)}`;
   if (wanted.canary === 0) return `Service ${target.service} still selects stable. The canary has no users yet`;
@@ -61,7 +61,9 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'await-stable': ({ plan }) => `Waiting for Deployment ${plan.target.deployment} to run the analysed version`,
   'route-entry': () => 'Canary is ready. Adding it to the route with weight 0',
   'open-preview': ({ plan: { target } }) =>
-    target.preview === undefined ? '' : `Routing requests with ${describeCohort(target.preview.cohort)} to the preview`,
+    target.preview === undefined
+      ? ''
+      : `Routing requests with ${describeRoutingHeaderOrCookie(target.preview.cohort)} to the preview`,
   settle: ({ plan }) =>
     `Waiting ${formatDuration(plan.timings.standMs)} to check that the route change is not reverted`,
   scale: (rollout) => {
@@ -87,7 +89,7 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'stable-ready': () => 'Waiting for stable to roll out',
   'without-canary': () => 'The canary has no ready pods. Shifting all traffic back to stable',
   'without-stable': ({ plan }) =>
-    findReadyStableRequirement(plan) === null
+    findRouterNeedForReadyStablePod(plan) === null
       ? 'Stable has no ready pods. Shifting all traffic to the canary'
       : 'Stable has no ready pods. Setting canary weight to 100%, which takes effect once a stable pod is ready',
   'revert-stable': ({ observation, plan }) =>
@@ -144,7 +146,7 @@ const describeEndOfSteps = (rollout: Rollout): string => {
 };
 
 /** True if the start of the current stage is logged only at `debug` level. */
-export const isRoutineStage = (rollout: Rollout): boolean =>
+export const isStageLoggedAtDebugLevel = (rollout: Rollout): boolean =>
   hasStageFlag(rollout.stage, 'isRoutine') || (rollout.stage.name === 'scale' && !needsCanaryScaleUp(rollout));
 
 const needsCanaryScaleUp = ({ plan, step, observation }: Rollout): boolean =>

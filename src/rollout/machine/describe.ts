@@ -8,7 +8,7 @@ import type { Ms } from '../../util/units.ts';
 import { describeCheckStatusChange } from './describe-checks.ts';
 import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
 import { describeNewCanaryStartError } from './describe-pods.ts';
-import { describeStageStart, formatPodCount, isRoutineStage } from './describe-stages.ts';
+import { describeStageStart, formatPodCount, isStageLoggedAtDebugLevel } from './describe-stages.ts';
 import { isDrainConfirmed } from './drain.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 import { recordRolloutEvent } from './record.ts';
@@ -23,7 +23,7 @@ import { isAwaitingApproval } from './waiting.ts';
 export const buildEventLogEntries = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => [
   ...describeMetricSamples(before, event),
   ...describeErrorsAndWarnings(before, event, after),
-  ...describeNewDataWaits(before, event, after),
+  ...describeNewWaitsForMetricData(before, event, after),
   ...describeCommandResult(before, event, after),
   ...describeApprovalRequest(before, event, after),
   ...describeCheckUpdates(before, event, after),
@@ -125,7 +125,7 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, wouldHave, name }:
 };
 
 /** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
-const describeNewDataWaits = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
+const describeNewWaitsForMetricData = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
   after.waits
     .filter((wait) => wait.kind === 'no-data')
     .filter(({ metric }) => !before.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
@@ -168,14 +168,14 @@ const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: 
   return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
 };
 
-const isLastResortWrite = ({ open }: Rollout, id: number): boolean =>
+const isServiceSelectorFallbackWrite = ({ open }: Rollout, id: number): boolean =>
   open.some((effect) => effect.id === id && effect.kind === 'write' && effect.intent.kind === 'last-resort');
 
 /**
  * Returns the replica count if this effect scales the canary up for the next weight during the current step, and
  * otherwise null.
  */
-const findPrescaleReplicas = ({ stage, open }: Rollout, id: number): number | null => {
+const findScaleUpReplicasForNextWeight = ({ stage, open }: Rollout, id: number): number | null => {
   const effect = hasStageFlag(stage, 'holdsStep') ? open.find((candidate) => candidate.id === id) : undefined;
   const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
   return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
@@ -197,11 +197,11 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
     return [createLogEntry(after, event.now, text, 'warning')];
   }
   if (event.kind === 'written' && event.outcome.kind === 'done') {
-    if (isLastResortWrite(before, event.effect)) {
+    if (isServiceSelectorFallbackWrite(before, event.effect)) {
       const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
       return [createLogEntry(after, event.now, text, 'warning')];
     }
-    const prescaleReplicas = findPrescaleReplicas(before, event.effect);
+    const prescaleReplicas = findScaleUpReplicasForNextWeight(before, event.effect);
     if (prescaleReplicas !== null) {
       const text = `Scaling the canary to ${formatPodCount(prescaleReplicas)} ahead of the next weight`;
       return [createLogEntry(before, event.now, text)];
@@ -232,7 +232,7 @@ const describeEnteredStage = (before: Rollout, event: RolloutEvent, after: Rollo
   }
   const text = isSameStage && event.kind !== 'started' ? null : describeStageStart(after);
   if (text !== null && !isTerminalPhase(after.phase))
-    lines.push(createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info'));
+    lines.push(createLogEntry(after, event.now, text, isStageLoggedAtDebugLevel(after) ? 'debug' : 'info'));
   return lines;
 };
 

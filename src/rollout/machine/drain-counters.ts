@@ -20,7 +20,7 @@ const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timi
 /**
  * Returns how many scrapes without a request are needed, at this scrape interval, before the canary counts as drained.
  */
-export const countIdleScrapesForDrain = (scrapeIntervalMs: Ms): number =>
+export const getIdleScrapesNeededForDrain = (scrapeIntervalMs: Ms): number =>
   scrapeIntervalMs >= DRAINED_AFTER_MS ? 1 : 2;
 
 /**
@@ -37,7 +37,8 @@ const getDrainStartTime = ({ stage }: Rollout): Ms => stage.verifiedAt ?? stage.
 
 /** Returns the earliest time at which there can be enough scrapes to confirm that the canary has drained. */
 export const getDrainQueryDueTime = (rollout: Rollout): Ms =>
-  getDrainStartTime(rollout) + countIdleScrapesForDrain(getScrapeIntervalMs(rollout)) * getScrapeIntervalMs(rollout);
+  getDrainStartTime(rollout) +
+  getIdleScrapesNeededForDrain(getScrapeIntervalMs(rollout)) * getScrapeIntervalMs(rollout);
 
 /**
  * Returns the start of the time range for the query that checks whether the canary has drained. The range includes some
@@ -62,7 +63,7 @@ export const recordDrainCounters = (
   metrics: rollout.metrics.map((metric) => {
     if (!names.includes(metric.name)) return metric;
     const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.arm === 'canary');
-    const neededScrapes = countIdleScrapesForDrain(getScrapeIntervalMs(rollout));
+    const neededScrapes = getIdleScrapesNeededForDrain(getScrapeIntervalMs(rollout));
     const isDrained =
       sample?.kind === 'counters' && haveCountersStopped(sample.requests, getDrainStartTime(rollout), neededScrapes);
     return { ...metric, nextAt: now + getDrainQueryIntervalMs(rollout), quietScrapes: isDrained ? neededScrapes : 0 };

@@ -1,7 +1,7 @@
 import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
-import { countIdleScrapesForDrain, shouldReadDrainCounters } from './drain-counters.ts';
+import { getIdleScrapesNeededForDrain, shouldReadDrainCounters } from './drain-counters.ts';
 
 /**
  * Describes what the canary's drain is still waiting for, or returns null once the canary is drained. One or two
@@ -13,7 +13,7 @@ export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
   if (rollout.plan.abilities.unit === 'pods')
     return rollout.observation?.canary?.ready === 0 ? null : 'the canary pods to terminate';
   const { counterMs, minWindowMs } = rollout.plan.timings;
-  const neededScrapes = countIdleScrapesForDrain(minWindowMs / 4);
+  const neededScrapes = getIdleScrapesNeededForDrain(minWindowMs / 4);
   if (shouldReadDrainCounters(rollout) && rollout.metrics.some(({ quietScrapes }) => quietScrapes >= neededScrapes))
     return null;
   const countedMetric = rollout.metrics.find(
@@ -22,7 +22,7 @@ export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
   const isQuiet =
     countedMetric !== undefined &&
     countedMetric.noDataSince === null &&
-    countedMetric.quietScrapes >= countIdleScrapesForDrain(counterMs);
+    countedMetric.quietScrapes >= getIdleScrapesNeededForDrain(counterMs);
   // The canary counts as drained only once the metric covers all of its pods. Pods started for the next weight get
   // users at once, but are first scraped later, and their failed requests must be counted too.
   return isQuiet && computeScrapedPodShare(rollout, countedMetric, 'canary') === 1 ? null : 'the canary to drain';

@@ -1,14 +1,14 @@
 import { computeMinStepDuration } from '../../analysis/query-windows.ts';
-import { hasCanaryUsers } from '../../model/cohort.ts';
+import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { getDrainDeadline } from './drain.ts';
-import { computeCanaryLoadShare, shouldSendLoad } from './phases/load.ts';
+import { computeCanaryShareOfLoadTest, shouldSendLoadTestRequests } from './phases/load.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
-import { listCheckWakeUpTimes, listDueCheckRequests, withDueChecksRequested } from './phases/workflows.ts';
-import { getPollDueTime, needsClusterPoll, selectPollDepth } from './poll-schedule.ts';
+import { listCheckWakeUpTimes, listDueCheckRequests, withDueChecksMarkedAsRequested } from './phases/workflows.ts';
+import { getPollDueTime, needsClusterPoll, selectClusterPollDetailLevel } from './poll-schedule.ts';
 import { findDueMetricsQuery, listQueryWakeUpTimes } from './query-schedule.ts';
 import { SAVE_RETRY_MS } from './record.ts';
 import { getAutoscalerResizeDueTime, getReplicasForFullLoad } from './sizing.ts';
@@ -36,7 +36,7 @@ export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
     scheduleCommandAcknowledgement,
     scheduleClusterPoll,
     scheduleSmokeTests,
-    scheduleLoadRound,
+    scheduleLoadTestRound,
     scheduleWorkflowChecks,
     scheduleMetricsQuery,
     scheduleWakeUpTimer,
@@ -46,7 +46,7 @@ export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
   return current;
 };
 
-const addEffect = (
+const addOpenEffect = (
   rollout: Rollout,
   effect: { [Kind in Effect['kind']]: NewEffect<Kind> }[Effect['kind']],
   now: Ms,
@@ -72,7 +72,7 @@ const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollou
 
 const scheduleStateSave = (rollout: Rollout, now: Ms): Rollout => {
   if (now < getStateSaveDueTime(rollout) || hasOpenEffect(rollout, 'save')) return rollout;
-  return addEffect(rollout, { kind: 'save', revision: rollout.revision }, now);
+  return addOpenEffect(rollout, { kind: 'save', revision: rollout.revision }, now);
 };
 
 export const isRollbackWrite = (intent: WriteIntent): boolean =>
@@ -89,12 +89,12 @@ const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
   if (hasStageFlag(stage, 'awaitsAutoscalerResize') && hasOpenEffect(rollout, 'resize')) return rollout;
   // A write that advances the rollout waits until the state is saved. A rollback's write never waits for a save.
   if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
-  return addEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
+  return addOpenEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
 };
 
 const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
   if (now < getAutoscalerResizeDueTime(rollout) || hasOpenEffect(rollout, 'resize')) return rollout;
-  return addEffect(rollout, { kind: 'resize', replicas: getReplicasForFullLoad(rollout.plan) }, now);
+  return addOpenEffect(rollout, { kind: 'resize', replicas: getReplicasForFullLoad(rollout.plan) }, now);
 };
 
 /**
@@ -104,7 +104,7 @@ const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
 const recordWriteSent = (rollout: Rollout, intent: WriteIntent, now: Ms): Rollout => {
   const { traffic } = rollout;
   if (intent.kind === 'commit') return { ...rollout, committedAt: rollout.committedAt ?? now };
-  if (intent.kind === 'traffic' && hasCanaryUsers(rollout, intent.want))
+  if (intent.kind === 'traffic' && doesCanaryServeUsers(rollout, intent.want))
     return { ...rollout, traffic: { ...traffic, firstAt: traffic.firstAt ?? now } };
   if (isRollbackWrite(intent))
     return { ...rollout, traffic: { ...traffic, wayBackSentAt: traffic.wayBackSentAt ?? now } };
@@ -120,43 +120,44 @@ const scheduleCommandAcknowledgement = (rollout: Rollout, now: Ms): Rollout => {
   if (command === undefined || rollout.savedRevision < rollout.revision || hasOpenEffect(rollout, 'acknowledge'))
     return rollout;
   const { name, rolloutId, by, id, raw } = command;
-  return addEffect(rollout, { kind: 'acknowledge', command: { name, rolloutId, by, id, raw } }, now);
+  return addOpenEffect(rollout, { kind: 'acknowledge', command: { name, rolloutId, by, id, raw } }, now);
 };
 
 const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
   if (hasOpenEffect(rollout, 'observe') || !needsClusterPoll(rollout) || now < getPollDueTime(rollout, now))
     return rollout;
-  const depth = selectPollDepth(rollout, now);
+  const depth = selectClusterPollDetailLevel(rollout, now);
   const stage = findStageDefinition(rollout)?.watchedStage(rollout) ?? null;
-  return addEffect(rollout, { kind: 'observe', want: rollout.traffic.wanted, stage, depth }, now);
+  return addOpenEffect(rollout, { kind: 'observe', want: rollout.traffic.wanted, stage, depth }, now);
 };
 
 const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.stage.name !== 'smoke' || findSmokeTestResult(rollout) !== null) return rollout;
   if (now < rollout.stage.retryAt || hasOpenEffect(rollout, 'smoke')) return rollout;
-  return addEffect(rollout, { kind: 'smoke' }, now);
+  return addOpenEffect(rollout, { kind: 'smoke' }, now);
 };
 
 /**
  * Schedules the next round of the requests that `load` generates, or cancels the current round if no more requests must
  * be sent.
  */
-const scheduleLoadRound = (rollout: Rollout, now: Ms): Rollout => {
-  if (!shouldSendLoad(rollout)) return { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') };
+const scheduleLoadTestRound = (rollout: Rollout, now: Ms): Rollout => {
+  if (!shouldSendLoadTestRequests(rollout))
+    return { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') };
   if (hasOpenEffect(rollout, 'load')) return rollout;
-  return addEffect(rollout, { kind: 'load', share: computeCanaryLoadShare(rollout) }, now);
+  return addOpenEffect(rollout, { kind: 'load', share: computeCanaryShareOfLoadTest(rollout) }, now);
 };
 
 const scheduleWorkflowChecks = (rollout: Rollout, now: Ms): Rollout => {
-  let current = withDueChecksRequested(rollout, now);
-  for (const request of listDueCheckRequests(current, now)) current = addEffect(current, request, now);
+  let current = withDueChecksMarkedAsRequested(rollout, now);
+  for (const request of listDueCheckRequests(current, now)) current = addOpenEffect(current, request, now);
   return current;
 };
 
 const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
   if (hasOpenEffect(rollout, 'query')) return rollout;
   const query = findDueMetricsQuery(rollout, now);
-  return query === null ? rollout : addEffect(rollout, { kind: 'query', ...query }, now);
+  return query === null ? rollout : addOpenEffect(rollout, { kind: 'query', ...query }, now);
 };
 
 // --- the timer --------------------------------------------------------------
@@ -210,5 +211,5 @@ const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
   const isSet = rollout.open.some((effect) => effect.kind === 'wake' && effect.at === at);
   const keptEffects = rollout.open.filter((effect) => effect.kind !== 'wake' || effect.at === at);
   if (isSet) return { ...rollout, open: keptEffects };
-  return addEffect({ ...rollout, open: keptEffects }, { kind: 'wake', at }, now);
+  return addOpenEffect({ ...rollout, open: keptEffects }, { kind: 'wake', at }, now);
 };

@@ -1,21 +1,21 @@
 // Detects the failures for which a rollout is rolled back or halted.
 
 import { isSameImage } from '../../kube/objects/image-name.ts';
-import { hasCanaryUsers } from '../../model/cohort.ts';
+import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import type { Reason, ReasonCode } from '../../model/reason.ts';
 import { type Observation, RETRY_NEVER, type Rollout, type VersionStatus } from '../../model/rollout.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import { getApplicationStallMs } from './phases/application.ts';
+import { getTimeWithoutReleaseProgressMs } from './phases/application.ts';
 import {
   isCanaryDownAndStableUp,
   isStableDownWithTraffic,
   isStableOnOldVersion,
   isStableUpdatedInPlace,
 } from './phases/in-place.ts';
-import { checkLoadFailure } from './phases/load.ts';
+import { checkLoadTestFailure } from './phases/load.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
 import { findFreshObservation, type StageDefinition } from './phases/stage-definition.ts';
 import { findCheckFailureReason } from './phases/workflows.ts';
@@ -50,7 +50,7 @@ export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => 
   return (
     checkVersionHealth(rollout) ??
     checkSmokeTestResult(rollout) ??
-    checkLoadFailure(rollout, now) ??
+    checkLoadTestFailure(rollout, now) ??
     checkAnalysisVerdict(rollout, now) ??
     findCheckFailureReason(rollout, now) ??
     checkStageFailure(rollout, definition, now)
@@ -68,7 +68,7 @@ const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
  * True until the rollout has pinned the minimum of stable's autoscaler. Until then, a scale-down of stable is not a
  * failure: the autoscaler may cause it, and pinning the minimum restores the replicas.
  */
-const isAutoscalerPinPending = ({ plan, phase, stage }: Rollout): boolean =>
+const isAutoscalerMinimumNotYetPinned = ({ plan, phase, stage }: Rollout): boolean =>
   plan.target.autoscaler !== null && phase === 'preparing' && hasStageFlag(stage, 'precedesAutoscalerPin');
 
 /** True if the user's own canary Deployment has a different image than the one being released. */
@@ -103,7 +103,7 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
     );
   }
   const { stableReplicas } = rollout.plan;
-  if (observation.stable.replicas < stableReplicas && !isAutoscalerPinPending(rollout)) {
+  if (observation.stable.replicas < stableReplicas && !isAutoscalerMinimumNotYetPinned(rollout)) {
     const scaleText = `from ${stableReplicas} to ${observation.stable.replicas} pods`;
     return createFailureReason(
       'stable-changed',
@@ -141,7 +141,7 @@ const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
  */
 const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
   committedAt === null &&
-  hasCanaryUsers({ plan }, traffic.wanted) &&
+  doesCanaryServeUsers({ plan }, traffic.wanted) &&
   hasStageFlag(stage, 'needsReadyCanary') &&
   (plan.abilities.unit === 'requests' || hasStageFlag(stage, 'holdsStep'));
 
@@ -259,7 +259,7 @@ const checkStageFailure = (rollout: Rollout, definition: StageDefinition, now: M
       stage.trouble ?? `Stage ${definition.name} was rejected`,
     );
   const stallLimitMs = shouldWaitOutApiOutage(rollout) ? MAX_API_OUTAGE_MS : MAX_TASK_STALL_MS;
-  if (getApplicationStallMs(rollout, definition.intent(rollout), now) >= stallLimitMs)
+  if (getTimeWithoutReleaseProgressMs(rollout, definition.intent(rollout), now) >= stallLimitMs)
     return createFailureReason(
       stage.troubleCode ?? 'cluster-unreachable',
       `No progress for ${formatDuration(stallLimitMs)}: ${stage.trouble ?? stage.name}`,

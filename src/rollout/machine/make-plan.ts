@@ -1,5 +1,5 @@
 import { computeMetricWeights } from '../../analysis/calibration.ts';
-import { getMaxBucketWaitPerStep } from '../../analysis/providers/planned-buckets.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../analysis/providers/planned-buckets.ts';
 import { computeMinStepDuration } from '../../analysis/query-windows.ts';
 import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdict.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
@@ -135,7 +135,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
  * Returns a finding if a good release could exceed `timeout` because each step waits for a delayed metrics provider.
  */
 const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
-  const slackMs = getMaxBucketWaitPerStep(plan);
+  const slackMs = getMaxMetricsBucketWaitPerStep(plan);
   const neededMs = plan.steps.reduce((total, _, index) => total + computeMinStepDuration(plan, index) + slackMs, 0);
   if (slackMs === 0 || neededMs < plan.timings.timeoutMs) return null;
   const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(neededMs)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;

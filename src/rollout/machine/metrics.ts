@@ -14,17 +14,17 @@ import {
   type SampleLookup,
 } from '../../analysis/metric-state.ts';
 import { withoutOtherVersionPods } from '../../analysis/pod-filter.ts';
-import { applyPresetSignals } from '../../analysis/preset-verdicts.ts';
+import { applyPresetChecksToVerdict } from '../../analysis/preset-verdicts.ts';
 import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/query-range.ts';
 import {
   analyseThresholdMetric,
   checkValueAgainstThresholds,
-  explainInheritedBreach,
+  explainBreachCausedByOldVersion,
 } from '../../analysis/threshold.ts';
 import { applyUncountedErrorsToVerdict, trackUncountedServerErrors } from '../../analysis/uncounted-errors.ts';
 import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/verdict.ts';
 import { POD_NAME_PATTERN } from '../../analysis/verdict-text.ts';
-import { isCountingCohortTraffic } from '../../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
@@ -73,7 +73,7 @@ export const recordMetricSamples = (
     };
   });
 
-  let updatedRollout = withAssumptionWarnings(withProviderLagWarning(rollout), samples, now);
+  let updatedRollout = withQueryAssumptionWarnings(withProviderLagWarning(rollout), samples, now);
   updatedRollout = { ...updatedRollout, metrics: results.map(({ metric }) => metric) };
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
   const podsWithDecreasedCounters = results.flatMap(({ dropped }) => dropped);
@@ -81,7 +81,7 @@ export const recordMetricSamples = (
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );
-  return warnOfLargeBursts({ ...updatedRollout, metrics });
+  return withLargeFailureBurstWarnings({ ...updatedRollout, metrics });
 };
 
 /**
@@ -94,7 +94,7 @@ const MIN_LARGE_BURST_SIZE = 10;
  * Warns once for each metric whose failures come in large bursts. The burst size comes from stable's history, or is
  * learnt during the steps.
  */
-const warnOfLargeBursts = (rollout: Rollout): Rollout => {
+const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
   const newWarnings: string[] = [];
   for (const { name, streams } of rollout.metrics) {
     const errors = streams.find(({ bound }) => bound === null);
@@ -113,7 +113,7 @@ const SHORTENED_RANGE_NOTE =
   'its range overlaps an earlier canary, so only data since the start of this rollout is used';
 const PRORATED_MIN_NOTE = 'the canary has had traffic for only part of the `rate` range, so `min` is prorated';
 
-const listSampleAssumptions = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
+const listAssumptionsBehindQueryValue = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
   const usedSample = sample.arm === 'canary' ? preferShortenedRangeSample(sample) : sample;
   if (usedSample?.kind !== 'value') return [];
   const isRangeShortened = usedSample !== sample;
@@ -132,11 +132,11 @@ const listSampleAssumptions = (rollout: Rollout, sample: Sample, now: Ms): reado
 /**
  * Adds a warning for each assumption that a `query` metric's value depends on. Each warning appears once per metric.
  */
-const withAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
+const withQueryAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const texts = samples
     .filter(({ arm }) => arm === getVersionUnderTest(rollout))
     .flatMap((sample) =>
-      listSampleAssumptions(rollout, sample, now).map((text) => `Metric "${sample.metric}": ${text}`),
+      listAssumptionsBehindQueryValue(rollout, sample, now).map((text) => `Metric "${sample.metric}": ${text}`),
     );
   const newWarnings = texts.filter((text) => !rollout.warnings.includes(text));
   return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
@@ -222,7 +222,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
-  if (isCountingCohortTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
+  if (isCountingMatchedUserTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
   const subject = getVersionUnderTest(rollout);
   const inputs: MetricInput[] = [];
@@ -246,7 +246,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
     const verdict = byName.get(metric.name);
     if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
     const withErrors = applyUncountedErrorsToVerdict(rollout, spec, metric, verdict);
-    return { ...metric, verdict: applyPresetSignals(rollout, spec, metric, withErrors) };
+    return { ...metric, verdict: applyPresetChecksToVerdict(rollout, spec, metric, withErrors) };
   });
 };
 
@@ -310,7 +310,7 @@ const recordQueryMeasurement = (
     );
   const isFailed = result.kind === 'failed';
   const inheritedFailure =
-    isFailed && subject === 'stable' && !isRangeShortened ? explainInheritedBreach(rollout, spec, now) : null;
+    isFailed && subject === 'stable' && !isRangeShortened ? explainBreachCausedByOldVersion(rollout, spec, now) : null;
   if (inheritedFailure !== null) return markMetricWithoutData(rollout, { ...metric, value }, inheritedFailure, now);
   const newFailures = Number(isFailed);
   const measurements = metric.measurements + 1;

@@ -1,7 +1,7 @@
 // Computes the canary's observed share of the traffic, and checks it against the weight.
 
 import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
-import { hasMatchCohort, isCountingCohortTraffic } from '../../model/cohort.ts';
+import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { formatCount, formatWeight } from '../../util/format.ts';
@@ -23,7 +23,7 @@ const findTrafficShareMetric = ({ plan, metrics }: Rollout): MetricState | undef
  * Returns the canary's share of the request rate, or null if a version has not been counted yet. Rates are used
  * because, in a short step, one version may have been counted for a scrape longer than the other.
  */
-const computeCanaryRateShare = ({ share, shareMs }: MetricState): number | null => {
+const computeCanaryShareOfRequestRate = ({ share, shareMs }: MetricState): number | null => {
   // A state saved by an earlier version of the action does not record for how long each version's requests were
   // counted. The share is then computed from counts instead of rates.
   if (shareMs === undefined) return share.canary / (share.canary + share.stable);
@@ -44,7 +44,7 @@ export const computeObservedShare = (
   const state = findTrafficShareMetric(rollout);
   if (state === undefined) return null;
   const requests = state.share.canary + state.share.stable;
-  const canaryShare = computeCanaryRateShare(state);
+  const canaryShare = computeCanaryShareOfRequestRate(state);
   if (requests === 0 || state.shareScrapes === 0 || canaryShare === null) return null;
   const { canary } = state.share;
   const share = Math.round(canaryShare * ALL_TRAFFIC);
@@ -57,9 +57,9 @@ export const computeObservedShare = (
  * request count is too high if stable was counted for a shorter time. The result is also corrected for stable pods that
  * the metrics provider has not scraped, which inflate both.
  */
-const computeShareLowerBound = (rollout: Rollout, state: MetricState): number => {
+const computeCanaryShareLowerBound = (rollout: Rollout, state: MetricState): number => {
   const { canary, stable } = state.share;
-  const share = Math.min(canary / (canary + stable), computeCanaryRateShare(state) ?? 1);
+  const share = Math.min(canary / (canary + stable), computeCanaryShareOfRequestRate(state) ?? 1);
   return share / (share + (1 - share) / computeScrapedPodShare(rollout, state, 'stable'));
 };
 
@@ -91,10 +91,15 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const observed = computeObservedShare(rollout);
   const state = findTrafficShareMetric(rollout);
   const { steps, abilities, target } = rollout.plan;
-  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingCohortTraffic(rollout) || state === undefined) return null;
+  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingMatchedUserTraffic(rollout) || state === undefined)
+    return null;
   // If the canary's own pods serve the `preview` input, the testers' requests add to the canary's traffic share, so the
   // share cannot be checked.
-  if (observed === null || abilities.unit === 'pods' || (target.preview?.own === null && !hasMatchCohort(target)))
+  if (
+    observed === null ||
+    abilities.unit === 'pods' ||
+    (target.preview?.own === null && !routesUsersByHeaderOrCookie(target))
+  )
     return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
   const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
@@ -113,7 +118,7 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const tolerance =
     Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
   const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
-  if (computeShareLowerBound(rollout, state) > expectedShare + tolerance) {
+  if (computeCanaryShareLowerBound(rollout, state) > expectedShare + tolerance) {
     return buildUnconfirmedReason(
       `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(observed.share)} of ${formatCount(observed.requests)} requests`,
     );

@@ -18,9 +18,10 @@ export const needsClusterPoll = (rollout: Rollout): boolean => {
  */
 const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
   const { stage } = rollout;
-  if (needsFullPollForBackend(rollout)) return 200;
+  if (needsEndpointSlicePollForBackendError(rollout)) return 200;
   if (hasSuspectedCounterReset(rollout)) return 1_000;
-  if (stage.name === 'settle' || isRouteChangeSettling(rollout, now)) return getSettlingPollIntervalMs(rollout);
+  if (stage.name === 'settle' || isRouteChangeSettling(rollout, now))
+    return getPollIntervalWhileRouteSettlesMs(rollout);
   if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))
     return rollout.plan.timings.observeMs;
   const age = now - stage.since;
@@ -36,7 +37,7 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
  * routers. No poll can shorten this wait. One poll comes early, because a controller that reverts the change usually
  * does so soon. Another falls in the last second, so that the next stage starts from fresh data.
  */
-const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollout): Ms => {
+const getPollIntervalWhileRouteSettlesMs = ({ stage, lookedAt, plan: { timings } }: Rollout): Ms => {
   const from = getStageChangeTime(stage);
   const leftMs = from + (stage.name === 'settle' ? timings.standMs : timings.settleMs) - lookedAt;
   return lookedAt - from < 1_000 ? 1_000 : Math.max(1_000, Math.min(timings.observeMs, leftMs - 900));
@@ -46,7 +47,7 @@ const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollo
  * True if the router reports a problem with a backend during a step, and the last poll did not read EndpointSlices.
  * Only a full poll can show which Service is affected.
  */
-const needsFullPollForBackend = ({ stage, observation }: Rollout): boolean =>
+const needsEndpointSlicePollForBackendError = ({ stage, observation }: Rollout): boolean =>
   hasStageFlag(stage, 'holdsStep') &&
   observation?.verification?.kind === 'pending' &&
   observation.verification.taken === true &&
@@ -67,7 +68,10 @@ export const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
   return rollout.lookedAt + getPollIntervalMs(rollout, now);
 };
 
-export const selectPollDepth = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'observe' }>['depth'] => {
+export const selectClusterPollDetailLevel = (
+  rollout: Rollout,
+  now: Ms,
+): Extract<Effect, { kind: 'observe' }>['depth'] => {
   const { stage } = rollout;
   const needsPods =
     hasSuspectedCounterReset(rollout) ||
@@ -75,5 +79,5 @@ export const selectPollDepth = (rollout: Rollout, now: Ms): Extract<Effect, { ki
     hasStageFlag(stage, 'readsPods') ||
     (hasStageFlag(stage, 'readsPodsIfSplitByPods') && rollout.plan.abilities.unit === 'pods');
   if (needsPods) return 'pods';
-  return hasStageFlag(stage, 'holdsStep') && !needsFullPollForBackend(rollout) ? 'light' : 'full';
+  return hasStageFlag(stage, 'holdsStep') && !needsEndpointSlicePollForBackendError(rollout) ? 'light' : 'full';
 };

@@ -7,14 +7,18 @@ import type { SampleRequest } from '../../model/sample.ts';
 import type { MetricSpec } from '../../model/spec.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
-import { getBypassQueryDueTime, getBypassQueryRangeStart, listBypassMetrics } from './bypass-traffic.ts';
+import {
+  getBypassTrafficQueryDueTime,
+  getBypassTrafficQueryRangeStart,
+  listMetricsForBypassTrafficQuery,
+} from './bypass-traffic.ts';
 import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './drain-counters.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import {
   getMeasurementDueTime,
   getScrapeTimeQueryDueTime,
   getScrapeTimeQueryRangeStart,
-  needsCurrentWeightOnlyWindow,
+  shouldLimitQueryToCurrentWeight,
 } from './scrapes.ts';
 import { lacksEndOfStepSample } from './step-gate.ts';
 
@@ -37,7 +41,7 @@ const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState
 const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
   const { stage, observation } = rollout;
   if (stage.verifiedAt === null || !hasStageFlag(stage, 'hasConstantWeight') || observation === null) return [];
-  if (isBaselineStep(rollout) || listBypassMetrics(rollout).length > 0) return [];
+  if (isBaselineStep(rollout) || listMetricsForBypassTrafficQuery(rollout).length > 0) return [];
   const dueTimes: MetricDueTime[] = [];
   for (const spec of rollout.plan.metrics) {
     const state = rollout.metrics.find(({ name }) => name === spec.name);
@@ -53,7 +57,7 @@ const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
   if (rollout.observation === null) return [];
   const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
   if (!hasHadRequests && !isBaselineStep(rollout)) return [];
-  const bypassMetrics = listBypassMetrics(rollout);
+  const bypassMetrics = listMetricsForBypassTrafficQuery(rollout);
   if (bypassMetrics.length === 0 && getStageFlags(rollout.stage).metrics === 'off') return [];
 
   const dueTimes: MetricDueTime[] = [];
@@ -62,7 +66,7 @@ const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
     if (state === undefined || (isBaselineStep(rollout) && !usesStableBaseline(rollout, spec))) continue;
     if (bypassMetrics.length === 0) dueTimes.push({ name: spec.name, dueAt: getMetricDueTime(rollout, spec, state) });
     else if (bypassMetrics.includes(spec.name))
-      dueTimes.push({ name: spec.name, dueAt: Math.max(state.nextAt, getBypassQueryDueTime(rollout)) });
+      dueTimes.push({ name: spec.name, dueAt: Math.max(state.nextAt, getBypassTrafficQueryDueTime(rollout)) });
   }
   return dueTimes;
 };
@@ -86,15 +90,15 @@ export const findDueMetricsQuery = (rollout: Rollout, now: Ms): SampleRequest | 
   const metrics = selectDueMetrics(listMetricDueTimes(rollout), now);
   if (metrics.length === 0) return findDueScrapeTimeQuery(rollout, now);
   const { minWindowMs } = rollout.plan.timings;
-  if (listBypassMetrics(rollout).length > 0)
-    return { metrics, windowMs: minWindowMs, from: getBypassQueryRangeStart(rollout, now) };
+  if (listMetricsForBypassTrafficQuery(rollout).length > 0)
+    return { metrics, windowMs: minWindowMs, from: getBypassTrafficQueryRangeStart(rollout, now) };
   if (shouldReadDrainCounters(rollout))
     return { metrics, windowMs: minWindowMs, from: getDrainQueryRangeStart(rollout) };
 
   const interval = rollout.step >= 0 ? getCurrentPlannedStep(rollout).intervalMs : minWindowMs;
   const weightAgeMs = now - (rollout.stage.verifiedAt ?? now);
   const needsCurrentWeightOnly = rollout.plan.metrics.some(
-    (spec) => metrics.includes(spec.name) && needsCurrentWeightOnlyWindow(rollout, spec),
+    (spec) => metrics.includes(spec.name) && shouldLimitQueryToCurrentWeight(rollout, spec),
   );
   const shortestWindowMs = needsCurrentWeightOnly ? 0 : getMinRateWindowMs(rollout.plan);
   const windowMs = Math.min(Math.max(weightAgeMs, shortestWindowMs), Math.max(interval, minWindowMs));

@@ -10,11 +10,11 @@ import { enterStageByName } from './stage.ts';
 import { endJobWithRolloutPaused, enterTerminalPhase } from './transitions.ts';
 import { checkHoldExpired } from './waiting.ts';
 
-export const decideFromStableVersion = (rollout: Rollout, now: Ms): Rollout => {
+export const finishOrUndoPromotionByStableVersion = (rollout: Rollout, now: Ms): Rollout => {
   const observation = findFreshObservation(rollout);
   if (observation === null || observation.progress === null) return rollout;
-  if (isStableDeployedByUser(rollout)) return decideAfterDeployStep(rollout, observation, now);
-  return decideAfterHalt(rollout, observation, now);
+  if (isStableDeployedByUser(rollout)) return continuePromotionAfterUserDeploy(rollout, observation, now);
+  return finishOrUndoHaltedPromotion(rollout, observation, now);
 };
 
 /**
@@ -28,7 +28,7 @@ const wasUpdatedStableRejected = ({ haltedBy }: Rollout): boolean =>
  * Decides how a halted promotion continues. `abort` undoes the promotion. A newer release finishes it if the updated
  * stable is ready, or if only a cancellation interrupted its update. Otherwise the newer release undoes it.
  */
-const decideAfterHalt = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
+const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
   if (reason === null) return finishPromotion(rollout, now);
   const wasInterrupted = observation.stable?.isReleased === true && haltedBy?.code === 'cancelled';
@@ -42,7 +42,7 @@ const decideAfterHalt = (rollout: Rollout, observation: Observation, now: Ms): R
  * and the action never does. The new version may already be committed to Git, so even a newer release waits for it to
  * be synced. Only a revert, `abort`, an expired `hold` or a halt ends that wait.
  */
-const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
+const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
   if (observation.progress?.kind === 'done' && (reason === null || !wasUpdatedStableRejected(rollout)))
     return finishPromotion(rollout, now);

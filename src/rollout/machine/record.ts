@@ -1,7 +1,7 @@
 // Records events in the rollout's state, without making any decisions.
 
 import type { SmokeOutcome } from '../../model/checks.ts';
-import { hasCanaryUsers } from '../../model/cohort.ts';
+import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import {
   type Effect,
   type Observation,
@@ -14,13 +14,13 @@ import {
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';
-import { listBypassMetrics, recordBypassTraffic } from './bypass-traffic.ts';
+import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
 import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
-import { getFullCanaryReplicas } from './phases/in-place.ts';
+import { getCanaryReplicasForAllTraffic } from './phases/in-place.ts';
 import { recordLoadRounds } from './phases/load.ts';
 import { getCurrentStepReplicas } from './phases/progressing.ts';
-import { describeLingeringPodsWarning, needsLastResortRollback } from './phases/rolling-back.ts';
+import { describeLingeringPodsWarning, needsRollbackByServiceSelector } from './phases/rolling-back.ts';
 import {
   describeWeightVerificationWait,
   findFreshObservation,
@@ -86,7 +86,8 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
         },
       };
     case 'sampled':
-      if (listBypassMetrics(rollout).length > 0) return recordBypassTraffic(rollout, event.samples, event.now);
+      if (listMetricsForBypassTrafficQuery(rollout).length > 0)
+        return recordBypassTraffic(rollout, event.samples, event.now);
       if (effect.kind !== 'query') return rollout;
       if (effect.points === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
       if (shouldReadDrainCounters(rollout))
@@ -116,7 +117,7 @@ const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms
  * before the canary's pods changed.
  */
 const forceImmediatePoll = (rollout: Rollout): Rollout => {
-  if (!hasCanaryUsers(rollout, rollout.traffic.wanted)) return rollout;
+  if (!doesCanaryServeUsers(rollout, rollout.traffic.wanted)) return rollout;
   return { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
 };
 
@@ -219,7 +220,7 @@ const clearPollError = (rollout: Rollout): Rollout => {
 const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
   const observation = findFreshObservation(rollout);
-  if (stage.write.kind === 'none' || observation === null || needsLastResortRollback(rollout)) return rollout;
+  if (stage.write.kind === 'none' || observation === null || needsRollbackByServiceSelector(rollout)) return rollout;
   const isHealthy = hasStageFlag(stage, 'rollsBackTraffic') || (observation.canary?.ready ?? 0) > 0;
   const isUndone = hasStageFlag(stage, 'repeatsUndoneShift') && !observation.asWanted && isHealthy;
   const isRouteUnrestored = stage.name === 'restore-route' && !observation.restored;
@@ -237,7 +238,7 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
 
 const getStageCanaryReplicas = (rollout: Rollout): number => {
   const { scalesCanaryFor } = getStageFlags(rollout.stage);
-  if (scalesCanaryFor === 'all-traffic') return getFullCanaryReplicas(rollout);
+  if (scalesCanaryFor === 'all-traffic') return getCanaryReplicasForAllTraffic(rollout);
   return scalesCanaryFor === 'step' ? getCurrentStepReplicas(rollout) : 0;
 };
 

@@ -1,5 +1,5 @@
-import { withoutRecentReadings } from '../../analysis/comparing.ts';
-import { hasCanaryUsers } from '../../model/cohort.ts';
+import { withoutRecentScrapes } from '../../analysis/comparing.ts';
+import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../model/rollout.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
@@ -33,12 +33,12 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
     leftMs: saved.leftMs + (saved.phase === 'left' ? Math.max(0, now - (saved.finishedAt ?? now)) : 0),
     unwatched: [...saved.unwatched, ...findUnanalysedPeriod(saved, now)],
     stage: createStageState(saved.stage.name, now),
-    metrics: saved.metrics.map((metric) => ({ ...withoutRecentReadings(metric), cursors: {}, nextAt: now })),
+    metrics: saved.metrics.map((metric) => ({ ...withoutRecentScrapes(metric), cursors: {}, nextAt: now })),
     // The state is saved before a weight is written, so it may not record yet that the canary has had traffic. If the
     // saved desired split gives the canary users, it is assumed to have had them.
     traffic: {
       ...saved.traffic,
-      firstAt: saved.traffic.firstAt ?? (hasCanaryUsers(saved, saved.traffic.wanted) ? now : null),
+      firstAt: saved.traffic.firstAt ?? (doesCanaryServeUsers(saved, saved.traffic.wanted) ? now : null),
     },
     observation: null,
     lookedAt: 0,
@@ -52,7 +52,7 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
     phase !== 'rolling-back' && saved.committedAt === null && !hasStageFlag(saved.stage, 'isPointOfNoReturn');
   if (!isForward) return resumePromotionOrRollback(rollout, stopReason, now);
   if (stopReason !== null) return enterPhase({ ...rollout, reason: stopReason, paused: null }, 'rolling-back', now);
-  return resumeBeforeCommit(rollout, now);
+  return resumeRolloutBeforePromotion(rollout, now);
 };
 
 const withHaltReason = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
@@ -84,7 +84,7 @@ const MAX_IGNORED_GAP_MS: Ms = 20_000;
  * Resumes a rollout from an earlier stage, because pods and weights may have changed while no job was running. The
  * canary's pods are verified first, then its weight, and then the step's clock continues.
  */
-const resumeBeforeCommit = (rollout: Rollout, now: Ms): Rollout => {
+const resumeRolloutBeforePromotion = (rollout: Rollout, now: Ms): Rollout => {
   const resumeStage = rollout.phase === 'preparing' ? undefined : getStageFlags(rollout.stage).resumesAt;
   if (resumeStage === undefined) return rollout;
   const name = resumeStage === 'scale' && !isTrafficSplitByRouter(rollout) ? 'shift' : resumeStage;

@@ -5,7 +5,7 @@ import {
   type HoldStep,
   type ScrapeRequirement,
 } from '../../analysis/query-windows.ts';
-import { getFirstFullBucketEnd } from '../../model/buckets.ts';
+import { getFirstFullTimeBucketEnd } from '../../model/buckets.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
@@ -26,7 +26,7 @@ const DISCOVERY_RETRY_MS: Ms = 3_000;
 
 const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
-const getStepIndexOrReturnStage = ({ stage, step }: Rollout): HoldStep =>
+const getStepIndexOrTrafficReturnStage = ({ stage, step }: Rollout): HoldStep =>
   hasStageFlag(stage, 'isTrafficReturn') ? 'return' : step;
 
 /** The timestamps of a pod's two newest samples, newest first. A `query` metric stores them in its `cursors`. */
@@ -82,7 +82,7 @@ export const recordScrapeTimes = (
 });
 
 /** Returns how many pods of a version must have been scraped: those that had traffic when the weight was set. */
-const countPodsToAwait = (rollout: Rollout, version: VersionRole): number => {
+const countPodsThatMustBeScraped = (rollout: Rollout, version: VersionRole): number => {
   const { observation, phase } = rollout;
   if (version === 'stable') return Math.max(1, observation?.stable?.ready ?? 1);
   return phase === 'progressing' ? getCurrentStepReplicas(rollout) : Math.max(1, observation?.canary?.ready ?? 1);
@@ -114,7 +114,7 @@ const findStepScrapeRequirement = (
   verifiedAt: Ms,
 ): StepScrapeRequirement | null => {
   const { plan } = rollout;
-  const hold = getStepIndexOrReturnStage(rollout);
+  const hold = getStepIndexOrTrafficReturnStage(rollout);
   const intervalMs = hold === 'return' ? plan.timings.returnMs : getCurrentPlannedStep(rollout).intervalMs;
   if (computeFirstQueryDelay(plan, hold, spec.query) <= intervalMs) return null;
   const needed = findScrapeRequirement(plan, hold, spec.query);
@@ -133,7 +133,7 @@ const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: 
   requirement.versions.every(
     (version) =>
       listPodScrapeTimes(metric, version).filter((scrapeTimes) => wasPodScrapedEnough(scrapeTimes, requirement))
-        .length >= countPodsToAwait(rollout, version),
+        .length >= countPodsThatMustBeScraped(rollout, version),
   );
 
 /**
@@ -153,7 +153,7 @@ const estimateLastScrapeTime = (
         last + Math.ceil((since - last) / scrapeIntervalMs) * scrapeIntervalMs;
       return first + (needed.points - 1) * scrapeIntervalMs;
     });
-    return dueTimes.toSorted((a, b) => a - b)[countPodsToAwait(rollout, version) - 1] ?? Number.NaN;
+    return dueTimes.toSorted((a, b) => a - b)[countPodsThatMustBeScraped(rollout, version) - 1] ?? Number.NaN;
   });
   const latest = Math.max(...times);
   return Number.isNaN(latest) ? null : latest;
@@ -173,9 +173,10 @@ export const getMeasurementDueTime = (
   metric: MetricState,
   verifiedAt: Ms,
 ): Ms => {
-  if (spec.store !== undefined) return getFirstFullBucketEnd(spec.store, verifiedAt) + spec.store.delayMs;
+  if (spec.store !== undefined) return getFirstFullTimeBucketEnd(spec.store, verifiedAt) + spec.store.delayMs;
   if (metric.measurements > 0) return verifiedAt;
-  const latest = verifiedAt + computeFirstQueryDelay(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query);
+  const latest =
+    verifiedAt + computeFirstQueryDelay(rollout.plan, getStepIndexOrTrafficReturnStage(rollout), spec.query);
   const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || !wereAllPodsScraped(rollout, metric, requirement)) return latest;
   return Math.min(latest, verifiedAt + requirement.needed.minHoldMs);
@@ -198,6 +199,7 @@ export const getScrapeTimeQueryDueTime = (
 };
 
 /** True if the metric's query window must contain no data from before the current weight. */
-export const needsCurrentWeightOnlyWindow = (rollout: Rollout, spec: MetricSpec): boolean =>
+export const shouldLimitQueryToCurrentWeight = (rollout: Rollout, spec: MetricSpec): boolean =>
   spec.kind === 'measured' &&
-  findScrapeRequirement(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query)?.isWindowWithinStep === true;
+  findScrapeRequirement(rollout.plan, getStepIndexOrTrafficReturnStage(rollout), spec.query)?.isWindowWithinStep ===
+    true;

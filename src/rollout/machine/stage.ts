@@ -1,11 +1,11 @@
 import {
-  createEvidenceStream,
   createMetricState,
-  listAnalysedBounds,
+  createSequentialTestState,
+  listAnalysedLatencyBounds,
   NO_COMPARISON_STATE,
   resetMetricForNewStep,
 } from '../../analysis/metric-state.ts';
-import { isCountingCohortTraffic } from '../../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
@@ -93,11 +93,11 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics']
   // against the canary, because a request may fail just for being a duplicate.
   if (traffic.wanted.mirror > 0)
     return plan.metrics.map((spec) => ({
-      ...createMetricState(spec.name, listAnalysedBounds(spec, plan.judgement)),
+      ...createMetricState(spec.name, listAnalysedLatencyBounds(spec, plan.judgement)),
       nextAt: now,
     }));
   const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
-  if (!isCountingCohortTraffic(rollout)) return resetMetrics;
+  if (!isCountingMatchedUserTraffic(rollout)) return resetMetrics;
   // Failed requests of the `match` step stay in the count of harm to users. They are dropped from the evidence on which
   // the canary is compared with stable.
   return resetMetrics.map((metric) => ({
@@ -105,7 +105,7 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics']
     ...NO_COMPARISON_STATE,
     failedInAll: 0,
     failuresByPod: {},
-    streams: metric.streams.map(({ bound }) => createEvidenceStream(bound)),
+    streams: metric.streams.map(({ bound }) => createSequentialTestState(bound)),
   }));
 };
 

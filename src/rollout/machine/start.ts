@@ -1,7 +1,7 @@
-import { createMetricState, listAnalysedBounds } from '../../analysis/metric-state.ts';
+import { createMetricState, listAnalysedLatencyBounds } from '../../analysis/metric-state.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../model/traffic.ts';
 import type { Ms } from '../../util/units.ts';
 import { preparingStages } from './phases/preparing.ts';
 import { createStageState, enterStage } from './stage.ts';
@@ -16,7 +16,7 @@ export const createInitialRollout = (plan: Plan, now: Ms): Rollout => {
     stage: createStageState('claim', now),
     step: -1,
     traffic: {
-      wanted: toWeightOnlyTraffic(0),
+      wanted: buildTrafficSplitFromWeight(0),
       verified: null,
       rung: null,
       firstAt: null,
@@ -24,7 +24,7 @@ export const createInitialRollout = (plan: Plan, now: Ms): Rollout => {
       wayBackDoneAt: null,
       wayBackRefusals: 0,
     },
-    metrics: plan.metrics.map((spec) => createMetricState(spec.name, listAnalysedBounds(spec, plan.judgement))),
+    metrics: plan.metrics.map((spec) => createMetricState(spec.name, listAnalysedLatencyBounds(spec, plan.judgement))),
     steps: [],
     waits: [],
     suspectedMs: 0,

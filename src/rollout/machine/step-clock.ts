@@ -41,9 +41,9 @@ const hasStepIntervalElapsed = (rollout: Rollout): boolean =>
  */
 export const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
-  if (isBlockedBySuspectMetric(rollout)) return advanceSuspicionClock(rollout, now);
+  if (isBlockedBySuspectMetric(rollout)) return addTimeHeldBySuspectMetric(rollout, now);
   if (!hasStageFlag(stage, 'holdsStep')) return rollout;
-  if (hasStepIntervalElapsed(rollout)) return advanceSuspicionClock(rollout, now);
+  if (hasStepIntervalElapsed(rollout)) return addTimeHeldBySuspectMetric(rollout, now);
   const elapsedMs = isStepClockStopped(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
   const heldMs = Math.min(getCurrentPlannedStep(rollout).intervalMs, stage.heldMs + elapsedMs);
   return {
@@ -64,7 +64,7 @@ export const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
  * Adds up the time that a step is extended only because a metric is suspicious. All steps share one budget for this
  * time.
  */
-const advanceSuspicionClock = (rollout: Rollout, now: Ms): Rollout => {
+const addTimeHeldBySuspectMetric = (rollout: Rollout, now: Ms): Rollout => {
   // Time in which no job was running does not count, because no evidence was collected then.
   const since = Math.max(rollout.suspectedUntil, rollout.stage.since);
   const blockedMs = hasSuspectMetric(rollout) && rollout.paused === null ? Math.max(0, now - since) : 0;

@@ -1,4 +1,4 @@
-import { isCountingCohortTraffic } from '../../model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
@@ -14,7 +14,7 @@ import {
 } from './delayed-providers.ts';
 import { checkObservedShare, MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
-import { checkCanaryIdleAfterSwitch, listBaselineWaits } from './switch-gate.ts';
+import { checkCanaryIdleAfterSwitch, listWaitsForStableBaseline } from './switch-gate.ts';
 
 // Decides whether the metrics allow the next step, and lists the reasons why a step must wait.
 
@@ -29,9 +29,9 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
-const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
+const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
   if (rollout.plan.judgement.mode === 'dry-run') return [];
-  if (isZeroWeightStep(rollout) && !isCountingCohortTraffic(rollout)) return [];
+  if (isZeroWeightStep(rollout) && !isCountingMatchedUserTraffic(rollout)) return [];
   const metrics: [MetricSpec, MetricState][] = [];
   for (const spec of rollout.plan.metrics) {
     const state = rollout.metrics.find(({ name }) => name === spec.name);
@@ -47,7 +47,7 @@ const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, 
  */
 export const describeMissingStableRequests = (rollout: Rollout): string | null => {
   const expectedShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  for (const [{ name, kind, onNoData }, { step }] of listDecidingMetrics(rollout)) {
+  for (const [{ name, kind, onNoData }, { step }] of listMetricsThatCanFailRollout(rollout)) {
     if (kind === 'measured' || onNoData === 'ignore') continue;
     const expectedRequests = (step.canary.requests + step.stable.requests) * expectedShare;
     if (step.stable.requests === 0 && expectedRequests >= MIN_MEANINGFUL_REQUESTS)
@@ -63,9 +63,9 @@ type MetricWait = Extract<Wait, { metric: string }>;
  * waits.
  */
 export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[] => {
-  const waits: MetricWait[] = [...listBaselineWaits(rollout)];
-  if (isCountingCohortTraffic(rollout)) return waits;
-  for (const [spec, state] of listDecidingMetrics(rollout)) {
+  const waits: MetricWait[] = [...listWaitsForStableBaseline(rollout)];
+  if (isCountingMatchedUserTraffic(rollout)) return waits;
+  for (const [spec, state] of listMetricsThatCanFailRollout(rollout)) {
     const wait = findMetricWait(rollout, spec, state);
     if (wait !== null) waits.push(wait);
   }
@@ -104,14 +104,14 @@ export const lacksEndOfStepSample = (rollout: Rollout, { sampledAt, noDataSince 
   (sampledAt ?? 0) < rollout.stage.countedUntil;
 
 export const isAwaitingEndOfStepData = (rollout: Rollout): boolean =>
-  listDecidingMetrics(rollout).some(
+  listMetricsThatCanFailRollout(rollout).some(
     ([spec, state]) =>
       (spec.kind !== 'measured' && lacksEndOfStepSample(rollout, state)) || isAwaitingDelayedData(rollout, spec, state),
   );
 
 /** Describes the data for this stage that a delayed metrics provider has not reported yet, or returns null. */
 export const describeProviderDataWait = (rollout: Rollout): string | null => {
-  for (const [spec, state] of listDecidingMetrics(rollout)) {
+  for (const [spec, state] of listMetricsThatCanFailRollout(rollout)) {
     const missingData = describeMissingProviderData(rollout, spec, state);
     if (missingData !== null) return missingData;
   }
@@ -126,7 +126,7 @@ const MAX_REQUERY_DELAY_MS: Ms = 5_000;
  * data.
  */
 export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean =>
-  listDecidingMetrics(rollout).every(
+  listMetricsThatCanFailRollout(rollout).every(
     ([, { sampledAt, noDataSince }]) =>
       (sampledAt ?? 0) > rollout.stage.since ||
       (noDataSince !== null && now - rollout.stage.since >= rollout.plan.timings.minWindowMs + MAX_REQUERY_DELAY_MS),
@@ -143,13 +143,13 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
   if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout)) return false;
   if (
-    listDecidingMetrics(rollout).some(
+    listMetricsThatCanFailRollout(rollout).some(
       ([spec, state]) => spec.onNoData !== 'ignore' && !hasDataForCurrentWeight(rollout, spec, state),
     )
   )
     return false;
   const scrapedAt = (stage.verifiedAt ?? stage.since) + plan.timings.counterMs;
-  return listDecidingMetrics(rollout).every(
+  return listMetricsThatCanFailRollout(rollout).every(
     ([{ kind, onNoData }, { sampledAt, share }]) =>
       onNoData === 'ignore' ||
       (sampledAt !== null &&
@@ -169,7 +169,9 @@ export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] 
 
 /** True if a metric that can fail the rollout looks worse on the canary, and so keeps the weight from rising. */
 export const hasSuspectMetric = (rollout: Rollout): boolean =>
-  listDecidingMetrics(rollout).some(([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null);
+  listMetricsThatCanFailRollout(rollout).some(
+    ([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null,
+  );
 
 /**
  * True if the step's clock is stopped, because the rollout is paused or a metric has no data. A metric that looks worse
@@ -184,7 +186,7 @@ export const isStepClockStopped = (rollout: Rollout): boolean =>
  * and a traffic share that does not match the weight.
  */
 export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
-  for (const [spec, state] of listDecidingMetrics(rollout)) {
+  for (const [spec, state] of listMetricsThatCanFailRollout(rollout)) {
     if (state.verdict.kind === 'failed') {
       const { explanation, cause } = state.verdict;
       const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';
@@ -252,7 +254,7 @@ const buildNoDataReason = (metric: string, why: string, waitedMs: Ms): Reason =>
  * preset's selectors are known to be right, so few causes remain.
  */
 const withLikelyNoDataCauses = (rollout: Rollout, reason: Reason): Reason => {
-  const [spec, state] = listDecidingMetrics(rollout).find(([{ name }]) => name === reason.metric) ?? [];
+  const [spec, state] = listMetricsThatCanFailRollout(rollout).find(([{ name }]) => name === reason.metric) ?? [];
   const isPreset = spec !== undefined && spec.kind !== 'measured' && spec.signals !== undefined;
   if (!isPreset || state === undefined || state.total.canary.requests > 0 || state.step.stable.requests === 0)
     return reason;

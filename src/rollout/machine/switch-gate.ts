@@ -23,7 +23,7 @@ type EvidenceWait = Extract<Wait, { kind: 'evidence' }>;
  * Returns a wait for each metric that has counted too few stable requests to serve as the baseline for a selector
  * switch.
  */
-export const listBaselineWaits = (rollout: Rollout): readonly EvidenceWait[] => {
+export const listWaitsForStableBaseline = (rollout: Rollout): readonly EvidenceWait[] => {
   if (!isBaselineStep(rollout)) return [];
   const { minRequests } = rollout.plan.judgement;
   const waits: EvidenceWait[] = [];

@@ -1,6 +1,6 @@
 import type { Reason } from '../../model/reason.ts';
 import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../../model/rollout.ts';
-import { findReadyStableRequirement } from '../../model/serving.ts';
+import { findRouterNeedForReadyStablePod } from '../../model/serving.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { isApplicationReleaseIncomplete, isHelmUpgradeInProgress } from './phases/application.ts';
@@ -60,7 +60,7 @@ export const isStableUnableToTakeTraffic = (
   observation: Pick<Observation, 'stable' | 'canary'> | null,
 ): boolean =>
   observation !== null &&
-  findReadyStableRequirement(plan) === null &&
+  findRouterNeedForReadyStablePod(plan) === null &&
   ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.endpoints === 0) &&
   traffic.wanted.canary > 0 &&
   (observation.canary?.ready ?? 0) > 0;
@@ -97,7 +97,7 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
   if (
     phase === 'promoting' &&
     canFallBackToCanary &&
-    (hasStageFlag(stage, 'isTrafficReturn') || hasInPlaceUpdateBrokenStable(haltingRollout))
+    (hasStageFlag(stage, 'isTrafficReturn') || isStableBrokenByInPlaceUpdate(haltingRollout))
   )
     return enterStageByName(dropCancellableEffects(haltingRollout), 'keep-canary', now);
   return enterTerminalPhase(haltingRollout, 'halted', haltingRollout.reason, now);
@@ -107,7 +107,7 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
  * True if stable's update with `promote-at: last-step` left it faulty, so that traffic must move away from it. If
  * stable merely cannot finish the update, it keeps its users, as in any rolling update.
  */
-const hasInPlaceUpdateBrokenStable = (rollout: Rollout): boolean =>
+const isStableBrokenByInPlaceUpdate = (rollout: Rollout): boolean =>
   isStableUpdatedInPlace(rollout.plan) &&
   hasStageFlag(rollout.stage, 'awaitsUpdatedStable') &&
   isUpdatedStableAtFault(rollout, rollout.reason);
@@ -157,7 +157,7 @@ const STEP_VERDICT_BY_PHASE = {
 } as const;
 
 /** Returns the phase in which a rollout that is about to end can be reopened, or null if that is not possible. */
-const findPhaseToReopenIn = (rollout: Rollout, terminalPhase: TerminalPhase): OpenPhase | null => {
+const findPhaseForReopeningRollout = (rollout: Rollout, terminalPhase: TerminalPhase): OpenPhase | null => {
   if (terminalPhase === 'promoted' || terminalPhase === 'rolled-back') return null;
   if (isApplicationReleaseIncomplete({ ...rollout, phase: terminalPhase })) return null;
   return isTerminalPhase(rollout.phase) ? null : rollout.phase;
@@ -172,7 +172,7 @@ export const enterTerminalPhase = (
   ...updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
   phase,
   reason,
-  reopensAs: findPhaseToReopenIn(rollout, phase),
+  reopensAs: findPhaseForReopeningRollout(rollout, phase),
   checks: false,
   finishedAt: phase === 'rolled-back' ? (rollout.held?.since ?? now) : now,
   open: [],

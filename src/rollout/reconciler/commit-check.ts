@@ -23,7 +23,7 @@ const canRollBack = (
  * Returns why updating stable would fail, based on a fresh read and a dry run. Returns null if no problem is found, or
  * if a rollback is not possible any more. With `until: promotion`, the user updates stable, so nothing is checked.
  */
-export const findCommitBlocker = async (
+export const findWhyStableUpdateWouldFail = async (
   context: ReconcileContext,
   rollout: Rollout,
   cache: ObjectCache,

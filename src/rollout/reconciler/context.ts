@@ -1,4 +1,4 @@
-import { createFencingGuard, type FencingGuard } from '../../kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens, type FencingGuard } from '../../kube/objects/fencing-tokens.ts';
 import type { JobCheck } from '../../model/checks.ts';
 import type { JournalEntry } from '../../model/journal.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -109,7 +109,7 @@ export const createReconcileContext = (
   ...(dependencies.application === undefined ? {} : { application: dependencies.application }),
   clock: dependencies.clock,
   readsLogs: dependencies.readsLogs !== false,
-  guard: createFencingGuard(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
+  guard: createRolloutFencingTokens(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
   log: dependencies.log,
   cancelled: dependencies.cancelled,
 });

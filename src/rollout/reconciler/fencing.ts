@@ -35,7 +35,7 @@ import type { Json } from '../../util/units.ts';
  * The patch tests the tokens as they were read, so that a delayed patch cannot overwrite those of a run that has taken
  * over since. If a token is missing, the patch tests the `resourceVersion` instead.
  */
-export const buildClaimRequest = (
+export const buildTakeOwnershipPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
   tokens: readonly FencingToken[],
@@ -66,7 +66,7 @@ export const buildClaimRequest = (
  * none. The patch also tests that this run still owns the object. Otherwise a run that lost its lock could disable the
  * rollback of the run that took over.
  */
-export const buildRollbackTokenRemoval = (
+export const buildDisableRollbackPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
   { holder, wayBack }: FencingGuard,
@@ -83,7 +83,7 @@ export const buildRollbackTokenRemoval = (
  * Builds the patch that removes the annotations or labels which mark an object as this run's. Returns null if this run
  * does not own the object.
  */
-export const buildUnclaimRequest = (
+export const buildReleaseOwnershipPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
   { holder, wayBack }: FencingGuard,
@@ -116,7 +116,7 @@ export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): rea
  * stable's pods. Like every rollback patch, it tests the annotation that allows a rollback. Returns null if the
  * selector is already stable's, or if either Service is missing.
  */
-export const buildLastResortRequest = (
+export const buildPatchPointingCanaryServiceAtStable = (
   cache: ObjectCache,
   target: Target,
   guard: FencingGuard,

@@ -9,7 +9,7 @@ import {
   type FencingToken,
   readFencingToken,
 } from '../../kube/objects/fencing-tokens.ts';
-import { hasOwnFieldManager } from '../../kube/objects/field-managers.ts';
+import { hasCanaryRolloutFieldManager } from '../../kube/objects/field-managers.ts';
 import { buildJsonPatchRequest, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
 import { hashManifestTemplate } from '../../kube/objects/manifest.ts';
 import {
@@ -30,7 +30,7 @@ import {
 import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
 import type { FirstRelease, ReleaseSubject } from '../../model/outcome.ts';
 import type { ReasonCode } from '../../model/reason.ts';
-import { buildRejection } from '../../model/rejection.ts';
+import { buildRejectedRunOutcome } from '../../model/rejection.ts';
 import type { Spec } from '../../model/spec.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
@@ -41,7 +41,7 @@ import { type Json, type Ms, ok, problem, type Result } from '../../util/units.t
 import type { JobDependencies } from './context.ts';
 import { type LockLossCheck, releaseLock, runWhileHoldingLease } from './lease.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from './observe.ts';
-import { readPodNotes } from './pod-notes.ts';
+import { readFailedPodStatesAndLogs } from './pod-notes.ts';
 import { retryUntilOk, sleepIgnoringCancellation } from './retry.ts';
 import { type JobResult, toJobResult } from './run-to-end.ts';
 
@@ -111,8 +111,10 @@ export const runFirstRelease = (
     }
     const creation = response.value;
     if (creation.kind === 'rejected')
-      return toJobResult(buildRejection(creation.code, `Could not create ${name}: ${creation.why}`, subject));
-    return buildResult(await awaitReadyOrRollBack(input, prepared.request, creation.deployment, checkLockLoss));
+      return toJobResult(buildRejectedRunOutcome(creation.code, `Could not create ${name}: ${creation.why}`, subject));
+    return buildResult(
+      await awaitDeploymentReadyOrDeleteIt(input, prepared.request, creation.deployment, checkLockLoss),
+    );
   });
 
 /**
@@ -143,7 +145,7 @@ export const recoverFirstRelease = async (
   const created = { ...toCreatedDeployment(ref, live), ...(live.metadata.generation !== 1 && { spec: null }) };
   return runWhileHoldingLease(input, async (checkLockLoss) => {
     if (readFencingToken(live, buildFirstReleaseLabel('')) !== hashManifestTemplate(version.manifest)) {
-      await removeUnreadyFirstRelease(input, request, created);
+      await deleteUnreadyFirstDeployment(input, request, created);
       return null;
     }
     const buildResult = createFirstReleaseResultBuilder(input, subject, []);
@@ -151,11 +153,11 @@ export const recoverFirstRelease = async (
       input,
       `Waiting for ${formatObjectRef(ref)}, which an earlier run created but did not see become ready`,
     );
-    return buildResult(await awaitReadyOrRollBack(input, request, created, checkLockLoss));
+    return buildResult(await awaitDeploymentReadyOrDeleteIt(input, request, created, checkLockLoss));
   });
 };
 
-const removeUnreadyFirstRelease = async (
+const deleteUnreadyFirstDeployment = async (
   input: FirstReleaseInput,
   request: WorkloadRequest,
   created: CreatedDeployment,
@@ -168,7 +170,7 @@ const removeUnreadyFirstRelease = async (
   // The Deployment is kept if it is ready, or if its status cannot be read.
   if (read.kind !== 'read' || input.workload.isUnchanged(read.cache, request))
     return removeFirstReleaseLabel(input, created.ref);
-  const removal = await removeUnlessChanged(input, created);
+  const removal = await deleteCreatedDeploymentUnlessChanged(input, created);
   const detail = removal.ok ? ' and never became ready. Replacing it' : `. It is kept because ${removal.problem}`;
   logFirstReleaseInfo(input, `${formatObjectRef(created.ref)} was created by an earlier first release${detail}`);
 };
@@ -263,7 +265,7 @@ const createFirstDeployment = (
     const desiredTemplate = version.kind === 'manifest' ? version.template : null;
     if (
       readResult?.kind === 'ok' &&
-      hasOwnFieldManager(readResult.value) &&
+      hasCanaryRolloutFieldManager(readResult.value) &&
       toCanonicalJson(getPodTemplate(readResult.value)) === toCanonicalJson(desiredTemplate)
     )
       return ok({ kind: 'created', deployment: toCreatedDeployment(ref, readResult.value) });
@@ -284,7 +286,7 @@ type ReadinessResult =
   /** The Deployment became ready or was deleted by another client, so there is nothing to roll back. */
   { readonly kind: 'ended'; readonly end: FirstReleaseEnd } | ReadinessFailure | { readonly kind: 'lock-lost' };
 
-const awaitReadyOrRollBack = async (
+const awaitDeploymentReadyOrDeleteIt = async (
   input: FirstReleaseInput,
   request: WorkloadRequest,
   created: CreatedDeployment,
@@ -381,8 +383,12 @@ const rollBackFirstRelease = async (
   created: CreatedDeployment,
   { code, why, pods: failedPods }: ReadinessFailure,
 ): Promise<FirstReleaseEnd> => {
-  const pods = await readPodNotes(input.cluster, failedPods, AbortSignal.timeout(POD_NOTES_TIMEOUT_MS)).catch(() => []);
-  const removal = await removeUnlessChanged(input, created);
+  const pods = await readFailedPodStatesAndLogs(
+    input.cluster,
+    failedPods,
+    AbortSignal.timeout(POD_NOTES_TIMEOUT_MS),
+  ).catch(() => []);
+  const removal = await deleteCreatedDeploymentUnlessChanged(input, created);
   const prefix = `${why}. ${formatObjectRef(created.ref)}`;
   if (!removal.ok) {
     const text = `${prefix} was not deleted because ${removal.problem}. Fix or delete it`;
@@ -395,7 +401,7 @@ const rollBackFirstRelease = async (
  * Deletes the Deployment unless another client has changed it. Succeeds if it is deleted or being deleted, and
  * otherwise returns why it was kept.
  */
-const removeUnlessChanged = async (
+const deleteCreatedDeploymentUnlessChanged = async (
   { cluster, clock }: FirstReleaseInput,
   { ref, ...created }: CreatedDeployment,
 ): Promise<Result<null, string>> => {

@@ -26,7 +26,7 @@ export const recordWrittenTrafficSplit = (writtenSplits: WrittenSplits, intent: 
  * stable is updated, except in a rollback. `route: replicas` is exempt, because its split depends on stable's pod
  * count, which other clients may change.
  */
-const shouldDetectForeignChange = ({ phase, committedAt, plan }: Rollout, intent: WriteIntent): boolean =>
+const shouldCheckRouteForExternalChange = ({ phase, committedAt, plan }: Rollout, intent: WriteIntent): boolean =>
   intent.kind === 'traffic' && phase !== 'rolling-back' && committedAt === null && plan.abilities.unit === 'requests';
 
 const listRequestObjectKeys = (planned: Result<readonly WriteRequest[], string>): readonly string[] | null =>
@@ -64,7 +64,7 @@ export const findForeignRouteChange = (
     readonly planned: Result<readonly WriteRequest[], string>;
   },
 ): string | null => {
-  if (writtenSplits === null || !shouldDetectForeignChange(rollout, intent)) return null;
+  if (writtenSplits === null || !shouldCheckRouteForExternalChange(rollout, intent)) return null;
   const { target, original } = rollout.plan;
   const keysToPatchBySplit = writtenSplits.map((traffic) =>
     listRequestObjectKeys(router.planTraffic(cache, target, traffic, guard, original)),

@@ -15,7 +15,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { pickRunAttempt } from '../../model/run-order.ts';
+import { pickWorkflowRunAttemptFields } from '../../model/run-order.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
@@ -43,7 +43,8 @@ const buildLastReleaseRecord = (
   previous: LastRelease,
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
-  if (!rollout.undoes) return { ...pickRunAttempt(run), ...(isRollbackRelease(target) && { isRollback: true }) };
+  if (!rollout.undoes)
+    return { ...pickWorkflowRunAttemptFields(run), ...(isRollbackRelease(target) && { isRollback: true }) };
   // If `command: rollback` is undone, its ReplicaSet stays available to later rollbacks, because that version has
   // served users before.
   if (isRollbackRelease(target)) return null;

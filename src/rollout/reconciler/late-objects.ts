@@ -16,14 +16,18 @@ import { listPreviewObjectRefs } from '../../kube/objects/preview-objects.ts';
 import type { Target } from '../../model/plan.ts';
 import type { Rollout, WriteIntent } from '../../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
-import { buildClaimRequest, listCanaryServiceRefs } from './fencing.ts';
+import { buildTakeOwnershipPatch, listCanaryServiceRefs } from './fencing.ts';
 import { listRouterCreatedRefs } from './router-objects.ts';
 
 /**
  * True if the object belongs to this rollout but is marked as owned by an earlier run. A create request cannot test
  * ownership, so it may succeed after the next run has taken over all objects. No run would then manage the new object.
  */
-const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: FencingGuard): boolean => {
+const wasCreatedByPreviousLockHolder = (
+  cache: ObjectCache,
+  ref: ObjectRef,
+  { holder, wayBack }: FencingGuard,
+): boolean => {
   const object = getCachedObject(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
   const token = readFencingToken(object, holder);
@@ -47,13 +51,13 @@ const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
  * Builds the patch that marks an object, which an earlier run created, as this run's. Once the promotion has begun, the
  * patch also removes the mark that allows a rollback, because rollback is never re-enabled.
  */
-const buildAdoptionPatch = (
+const buildObjectAdoptionPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
   guard: FencingGuard,
   isCommitted: boolean,
 ): WriteRequest | null => {
-  const claim = buildClaimRequest(cache, ref, [guard.holder]);
+  const claim = buildTakeOwnershipPatch(cache, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
   return { ...claim, body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.wayBack))] };
 };
@@ -64,7 +68,7 @@ const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-ro
  * Builds the patches that take ownership of objects which an earlier run created after this run had taken over the
  * rollout.
  */
-export const buildAdoptionRequests = (
+export const buildPatchesAdoptingEarlierRunObjects = (
   { guard }: Pick<ReconcileContext, 'guard'>,
   { plan: { target }, committedAt }: Rollout,
   intent: WriteIntent,
@@ -75,8 +79,8 @@ export const buildAdoptionRequests = (
   // earlier run is adopted.
   const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
   return refs
-    .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
-    .map((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null))
+    .filter((ref) => wasCreatedByPreviousLockHolder(cache, ref, guard))
+    .map((ref) => buildObjectAdoptionPatch(cache, ref, guard, committedAt !== null))
     .filter((request) => request !== null);
 };
 

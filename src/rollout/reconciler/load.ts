@@ -187,7 +187,7 @@ const summariseLoadRound = async (
  * Withholds the results of a `load` round while requests fail to reach the canary but not stable. Otherwise a step
  * could pass on only the requests that got through.
  */
-const withholdRoundIfCanaryOnlyLoss = (
+const dropLoadResultsIfCanaryMissesRequests = (
   state: GeneratorState,
   round: LoadRound,
   attempts: readonly RequestAttempt[],
@@ -209,7 +209,9 @@ const withholdRoundIfCanaryOnlyLoss = (
  * Returns the send times within one round of `load` requests. The requests of each entry in `load` are spread evenly
  * over the round, and the entries are staggered.
  */
-const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
+const listLoadRequestSendTimes = ({
+  requests,
+}: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
   requests
     .flatMap(({ rate }, request) =>
       Array.from({ length: 2 * rate }, (_, slot) => ({
@@ -223,7 +225,7 @@ const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly reques
  * Returns the ready pods of both versions, or a message if either version has none. With `load-url`, no pods are
  * needed.
  */
-const listReadyLoadPods = async (
+const listReadyPodsForLoadTest = async (
   state: GeneratorState,
   cache: ObjectCache,
 ): Promise<Result<Record<VersionRole, readonly KubeObject[]>, string>> => {
@@ -251,13 +253,13 @@ const sendLoadRound = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { clock } = state.context;
-  const pods = await listReadyLoadPods(state, cache);
+  const pods = await listReadyPodsForLoadTest(state, cache);
   const at = clock.now();
   const attempts: Promise<RequestAttempt>[] = [];
   if (!pods.ok) {
     state.ended.push({ at, results: [], trouble: pods.problem });
   } else if (state.inFlight < MAX_REQUESTS_IN_FLIGHT) {
-    for (const { request, offset } of listRequestSlots(state.load)) {
+    for (const { request, offset } of listLoadRequestSendTimes(state.load)) {
       await clock.sleepUntil(at + offset, signal);
       if (clock.now() < state.pausedUntil) break;
       const owed = (state.owed[request] ?? 0.5) + share;
@@ -268,7 +270,11 @@ const sendLoadRound = async (
   }
   if (attempts.length > 0) {
     const round = Promise.all(attempts).then(async (roundAttempts) =>
-      withholdRoundIfCanaryOnlyLoss(state, await summariseLoadRound(state, at, roundAttempts, cache), roundAttempts),
+      dropLoadResultsIfCanaryMissesRequests(
+        state,
+        await summariseLoadRound(state, at, roundAttempts, cache),
+        roundAttempts,
+      ),
     );
     state.reported = Promise.all([round, state.reported]).then(([ended]) => state.ended.push(ended));
   }

@@ -31,7 +31,7 @@ type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
  * Lists the objects that a poll of the cluster reads. The routine (`light`) poll during a step makes no list requests,
  * and reads only the routes and the workloads.
  */
-export const listPollRefs = (
+export const listObjectsToPoll = (
   { router, workload }: Adapters,
   plan: Pick<Plan, 'target'>,
   depth: ObserveEffect['depth'],
@@ -55,7 +55,7 @@ const isRouteRef = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
  * Builds the result of a poll from the cached Kubernetes objects: the traffic split and the status of both versions. It
  * does no I/O.
  */
-export const buildObservation = (
+export const buildClusterPollResult = (
   adapters: Adapters,
   rollout: Rollout,
   poll: ObserveEffect,

@@ -12,7 +12,7 @@ import type { VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { listFailedJobCheckPods } from './jobs.ts';
 import { readObjectsIntoCache } from './observe.ts';
-import { listContainerStates, readPodNotes, sortPodsWorstFirst } from './pod-notes.ts';
+import { listContainerStates, readFailedPodStatesAndLogs, sortPodsWorstFirst } from './pod-notes.ts';
 
 const LOG_LIMITS = { pods: 3, containers: 2, lines: 5_000 } as const;
 
@@ -39,7 +39,7 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
     if (read.kind === 'failed') return { pods: [] };
     const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.listPods(read.cache, target, 'canary'))];
     const [pods, diagnostics] = await Promise.all([
-      rollout.phase === 'rolling-back' ? readPodNotes(cluster, failedPods, signal) : [],
+      rollout.phase === 'rolling-back' ? readFailedPodStatesAndLogs(cluster, failedPods, signal) : [],
       // A cancelled job skips the diagnostics, because it has only seconds left.
       cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.cache, AbortSignal.any([signal, cancelled])),
     ]);

@@ -23,7 +23,7 @@ export const sortPodsWorstFirst = (pods: readonly KubeObject[]): readonly KubeOb
   pods.toSorted((a, b) => countPodProblems(b) - countPodProblems(a));
 
 /** Reads the container states and last log lines of the first three pods. */
-export const readPodNotes = (
+export const readFailedPodStatesAndLogs = (
   cluster: Cluster,
   pods: readonly KubeObject[],
   signal: AbortSignal,

@@ -43,7 +43,7 @@ export const listOwnedRouterObjects = (
  * Returns an existing object that has the name of one that the router must create, but is not marked as this run's.
  * Returns null if there is none.
  */
-export const findForeignRouterObject = (
+export const findObjectBlockingCanaryRouteName = (
   cache: ObjectCache,
   target: RouterObjectsTarget,
   guard: FencingGuard,
@@ -114,7 +114,7 @@ export const selectDryRunnableRequests = (
  * from the saved state, which anyone who can write a ConfigMap in the namespace can forge. A route in another namespace
  * is therefore accepted only if it routes to the Deployment's Service, or was annotated for this Deployment before.
  */
-export const mayClaimRoute = (
+export const mayTakeOwnershipOfRoute = (
   cache: ObjectCache,
   ref: ObjectRef,
   { namespace, service }: Target,

@@ -13,8 +13,8 @@ import { pollJobCheck } from './jobs.ts';
 import { isLockStillValid } from './lease.ts';
 import type { LoadGenerator } from './load.ts';
 import {
-  buildObservation,
-  listPollRefs,
+  buildClusterPollResult,
+  listObjectsToPoll,
   mergeCaches,
   readNodesIfDigestsDiffer,
   readObjectsIntoCache,
@@ -71,7 +71,7 @@ const executeEffect = (
 ): Promise<RolloutEvent> => {
   switch (effect.kind) {
     case 'wake':
-      return executeWakeEffect(context, effect, abortSignal);
+      return executeTimerEffect(context, effect, abortSignal);
     case 'save':
       return executeSaveEffect(context, rollout, effect);
     case 'acknowledge':
@@ -92,7 +92,7 @@ const executeEffect = (
   }
 };
 
-const executeWakeEffect = async (
+const executeTimerEffect = async (
   { clock }: ReconcileContext,
   effect: EffectOfKind<'wake'>,
   abortSignal: AbortSignal,
@@ -141,7 +141,7 @@ const executePollEffect = async (
   const { plan } = rollout;
   const at = clock.now();
   const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
-  const refs = listPollRefs(context, plan, effect.depth);
+  const refs = listObjectsToPoll(context, plan, effect.depth);
   const read = await readObjectsIntoCache(cluster, refs, signal, plan.target.routes);
   if (read.kind === 'failed') {
     const code = read.problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable';
@@ -150,9 +150,9 @@ const executePollEffect = async (
   }
 
   loopState.cache = mergeCaches(loopState.cache, read.cache);
-  let observation = buildObservation(context, rollout, effect, loopState.cache, at);
+  let observation = buildClusterPollResult(context, rollout, effect, loopState.cache, at);
   const cacheWithNodes = await readNodesIfDigestsDiffer(cluster, rollout, observation, effect, loopState.cache, signal);
-  if (cacheWithNodes !== null) observation = buildObservation(context, rollout, effect, cacheWithNodes, at);
+  if (cacheWithNodes !== null) observation = buildClusterPollResult(context, rollout, effect, cacheWithNodes, at);
   if (rollout.stage.name === 'watchdog') {
     const progress = await readWatchdogStartupProgress(context, plan, loopState.cache, signal);
     observation = { ...observation, progress };

@@ -49,7 +49,7 @@ export const runRolloutToEnd = async (
     input.watch?.(next);
     input.notifier?.onRolloutEvent(next);
     if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(context, next);
-    const milestone = buildMilestoneKey(next);
+    const milestone = buildProgressReportChangeKey(next);
     const waits = JSON.stringify(next.waits.map(({ kind }) => kind));
     const now = context.clock.now();
     const shouldReport =
@@ -75,7 +75,7 @@ const WAIT_REPORT_INTERVAL_MS = 60_000;
  * Builds a key that changes whenever progress must be reported at once: for a new phase, step or held weight, a
  * command, a pause or a workflow run.
  */
-const buildMilestoneKey = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
+const buildProgressReportChangeKey = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
   JSON.stringify([
     phase,
     step,
@@ -83,10 +83,10 @@ const buildMilestoneKey = ({ phase, step, stage, asked, paused, approval, workfl
     asked.length,
     paused?.since,
     approval,
-    workflows?.map(toCheckMilestone),
+    workflows?.map(getCheckStateAndRunId),
   ]);
 
-const toCheckMilestone = ({ state, run }: RequestedCheck): readonly unknown[] => [state, run?.id];
+const getCheckStateAndRunId = ({ state, run }: RequestedCheck): readonly unknown[] => [state, run?.id];
 
 const WATCHDOG_REMOVAL_TIMEOUT_MS = 20_000;
 

@@ -1,7 +1,7 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import { shortenQueryRanges } from '../../analysis/query-range.ts';
 import type { ObjectCache } from '../../kube/objects/objects.ts';
-import { bindEndpointPlaceholders, bindEndpointQuery } from '../../model/endpoint-placeholders.ts';
+import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../model/endpoint-placeholders.ts';
 import { getStaticPlaceholderValues } from '../../model/placeholder-names.ts';
 import { bindPlaceholders } from '../../model/placeholders.ts';
 import type { Target } from '../../model/plan.ts';
@@ -35,7 +35,7 @@ export type RawQueryMode = 'counters' | 'points' | null;
 
 type CommonQueryFields = Pick<BoundQuery, 'metric' | 'arm' | 'replicaLabels' | 'pods'>;
 
-const buildBoundQuery = (
+const buildMetricQueryForVersion = (
   spec: MetricSpec,
   common: CommonQueryFields,
   fillPlaceholders: (text: string) => string,
@@ -142,17 +142,22 @@ export const bindMetricQueries = (
       const endpoint = spec.endpoint && bindEndpointPlaceholders(spec.endpoint, values);
       if (endpoint !== undefined)
         return {
-          ...buildBoundQuery(spec, common, (text) => bindEndpointQuery(endpoint, text, values), options.raw ?? null),
+          ...buildMetricQueryForVersion(
+            spec,
+            common,
+            (text) => bindEndpointQueryPlaceholders(endpoint, text, values),
+            options.raw ?? null,
+          ),
           endpoint,
         };
       if (spec.store !== undefined)
         return {
-          ...buildBoundQuery(spec, common, (text) => text, options.raw ?? null),
+          ...buildMetricQueryForVersion(spec, common, (text) => text, options.raw ?? null),
           store: { ...spec.store, values },
         };
       const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
       const query = withScrapeTargetSelectors(
-        buildBoundQuery(spec, common, fillPlaceholders, options.raw ?? null),
+        buildMetricQueryForVersion(spec, common, fillPlaceholders, options.raw ?? null),
         spec,
         fillPlaceholders,
       );

@@ -99,7 +99,7 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
     await releaseLockOnce('keep');
     return { kind: 'failed', why: `The state of an earlier rollout is unusable: ${saved.why}`, canRetry: false };
   }
-  const rollout = withDefaultStableRequirement(saved.rollout, input.routers);
+  const rollout = withDefaultNeedsReadyStable(saved.rollout, input.routers);
   const decision = decideOptions(rollout);
   if ('declined' in decision) {
     await releaseLockOnce('keep');
@@ -125,7 +125,7 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
  * Fills in whether the router needs a ready stable pod, if an earlier version of the action saved the state without
  * that. The router's default applies.
  */
-const withDefaultStableRequirement = (saved: Rollout, routers: TakeoverInput['routers']): Rollout => {
+const withDefaultNeedsReadyStable = (saved: Rollout, routers: TakeoverInput['routers']): Rollout => {
   const { plan } = saved;
   const needsReadyStable = routers.find(({ name }) => name === plan.target.router)?.abilities.needsReadyStable;
   if (needsReadyStable === undefined || plan.abilities.needsReadyStable !== undefined) return saved;
@@ -177,7 +177,7 @@ const reopenAndClaimRollout = async (
   if (pending?.kind === 'ok' && pending.value !== null) commands.push(pending.value);
   if (options.command != null) commands.push(options.command);
   const rollout = applyTakeoverOptions(saved, options, clock.now());
-  const claim = await claimRolloutObjects(context, rollout);
+  const claim = await takeOwnershipOfRolloutObjects(context, rollout);
   if (!claim.ok) return claim;
   const now = clock.now();
   const first = commands.map((command): RolloutEvent => ({ kind: 'commanded', now, command }));
@@ -206,7 +206,10 @@ const withUntilGate = (rollout: Rollout, until: Until): Rollout => ({
  * Marks the rollout's objects as this run's, with an annotation or label. The write is retried, because traffic may
  * still be on the canary and one lost request must not end the takeover.
  */
-const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout): Promise<Result<null, string>> => {
+const takeOwnershipOfRolloutObjects = async (
+  context: ReconcileContext,
+  rollout: Rollout,
+): Promise<Result<null, string>> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
   // Each attempt returns two nested results. The outer one decides whether to retry, and the inner one says whether
   // this run now owns the objects.

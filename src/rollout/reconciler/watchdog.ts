@@ -7,14 +7,14 @@ import {
   POD,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Rollout, StageProgress } from '../../model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../ports/watchdog.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
-import { buildLastResortRequest } from './fencing.ts';
-import { listPollRefs, readObjectsIntoCache } from './observe.ts';
+import { buildPatchPointingCanaryServiceAtStable } from './fencing.ts';
+import { listObjectsToPoll, readObjectsIntoCache } from './observe.ts';
 
 const POLL_INTERVAL_MS: Ms = 30_000;
 const REQUEST_TIMEOUT_MS: Ms = 10_000;
@@ -35,12 +35,12 @@ export const buildWatchdogStartRequests = (
   plan: Plan,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
-  const lastResort = buildLastResortRequest(cache, plan.target, guard);
+  const lastResort = buildPatchPointingCanaryServiceAtStable(cache, plan.target, guard);
   const returns = [...router.planDeferredRollback(cache, plan.target, guard)];
   // The watchdog's patches are fixed when it starts, so they cannot target the route rule for `match`, which is added
   // and removed later. To return those requests to stable, the watchdog points the canary Service, which always exists,
   // at stable's pods.
-  if (hasMatchCohort(plan.target) && lastResort !== null) returns.push(lastResort);
+  if (routesUsersByHeaderOrCookie(plan.target) && lastResort !== null) returns.push(lastResort);
   return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
 };
 
@@ -170,7 +170,7 @@ const restartWatchdog = async (
   plan: Plan,
   signal: AbortSignal,
 ): Promise<Result<null, string>> => {
-  const refs = [...listPollRefs(context, plan, 'full'), ...listWatchdogRefs(context, plan)];
+  const refs = [...listObjectsToPoll(context, plan, 'full'), ...listWatchdogRefs(context, plan)];
   const read = await readObjectsIntoCache(context.cluster, refs, signal).catch(() => null);
   if (read === null) return problem('the API server did not respond');
   if (read.kind === 'failed') return problem(`${read.what}: ${read.problem.message}`);

@@ -1,4 +1,4 @@
-import { buildManagedDeleteRequest } from '../../kube/objects/managed.ts';
+import { buildTemporaryObjectDeleteRequest } from '../../kube/objects/managed.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -18,25 +18,25 @@ import type { Traffic } from '../../model/traffic.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isRollbackWrite } from '../machine/effects.ts';
-import { findCommitBlocker } from './commit-check.ts';
+import { findWhyStableUpdateWouldFail } from './commit-check.ts';
 import type { ReconcileContext } from './context.ts';
 import {
-  buildClaimRequest,
-  buildLastResortRequest,
-  buildRollbackTokenRemoval,
-  buildUnclaimRequest,
+  buildDisableRollbackPatch,
+  buildPatchPointingCanaryServiceAtStable,
+  buildReleaseOwnershipPatch,
+  buildTakeOwnershipPatch,
   isRollbackDisabled,
   listCanaryServiceRefs,
 } from './fencing.ts';
 import { findForeignRouteChange, type WrittenSplits } from './foreign-change.ts';
 import { withLastReleaseAnnotation } from './last-release.ts';
-import { adoptLateCreatedObjects, buildAdoptionRequests } from './late-objects.ts';
-import { findUnreadRoute, listPollRefs, mergeCaches, readObjectsIntoCache } from './observe.ts';
+import { adoptLateCreatedObjects, buildPatchesAdoptingEarlierRunObjects } from './late-objects.ts';
+import { findUnreadRoute, listObjectsToPoll, mergeCaches, readObjectsIntoCache } from './observe.ts';
 import {
-  findForeignRouterObject,
+  findObjectBlockingCanaryRouteName,
   listOwnedRouterObjects,
   listRouterCreatedRefs,
-  mayClaimRoute,
+  mayTakeOwnershipOfRoute,
   withoutRollbackToken,
 } from './router-objects.ts';
 import { buildWatchdogStartRequests, listWatchdogRefs } from './watchdog.ts';
@@ -51,7 +51,7 @@ const MAX_WRITE_ATTEMPTS = 5;
  * the last-resort rollback patches it, and that rollback must be disabled before any other. Objects that the router
  * creates are included only if they belong to this rollout.
  */
-const listFencedObjects = (
+const listObjectsNeedingOwnershipMarks = (
   { router, workload, guard }: ReconcileContext,
   { plan }: Rollout,
   cache: ObjectCache,
@@ -65,7 +65,7 @@ const listFencedObjects = (
     ...companions.map(({ ref }) => ref),
   ];
   const routerObjects = listOwnedRouterObjects(cache, plan.target, guard);
-  const claimableRoutes = routes.filter((ref) => mayClaimRoute(cache, ref, plan.target, { router, guard }));
+  const claimableRoutes = routes.filter((ref) => mayTakeOwnershipOfRoute(cache, ref, plan.target, { router, guard }));
   const refs = [
     ...service,
     ...claimableRoutes,
@@ -101,19 +101,19 @@ export const buildRequestsForIntent = (
   const planForFencedObjects = (
     buildRequest: (ref: ObjectRef) => WriteRequest | null,
   ): Result<readonly WriteRequest[], string> =>
-    ok(dropNullRequests(listFencedObjects(context, rollout, cache).map(buildRequest)));
+    ok(dropNullRequests(listObjectsNeedingOwnershipMarks(context, rollout, cache).map(buildRequest)));
   switch (intent.kind) {
     case 'claim':
-      return planForFencedObjects((ref) => buildClaimRequest(cache, ref, [guard.holder, guard.wayBack]));
+      return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.wayBack]));
     case 'hold':
-      return planForFencedObjects((ref) => buildClaimRequest(cache, ref, [guard.holder]));
+      return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder]));
     case 'commit':
-      return planForFencedObjects((ref) => buildRollbackTokenRemoval(cache, ref, guard));
+      return planForFencedObjects((ref) => buildDisableRollbackPatch(cache, ref, guard));
     case 'unclaim':
       return planForFencedObjects((ref) => {
         const request = isRouterCreatedRef(target, ref)
-          ? buildManagedDeleteRequest(cache, ref, guard)
-          : buildUnclaimRequest(cache, ref, guard);
+          ? buildTemporaryObjectDeleteRequest(cache, ref, guard)
+          : buildReleaseOwnershipPatch(cache, ref, guard);
         return request && withLastReleaseAnnotation(context, rollout, cache, request);
       });
     case 'traffic':
@@ -121,7 +121,7 @@ export const buildRequestsForIntent = (
     case 'way-back':
       return ok(router.planRollback(cache, target, guard, original));
     case 'last-resort':
-      return ok(dropNullRequests([buildLastResortRequest(cache, target, guard)]));
+      return ok(dropNullRequests([buildPatchPointingCanaryServiceAtStable(cache, target, guard)]));
     case 'restore-route':
       return ok(router.restore(cache, target, original, guard));
     case 'application':
@@ -163,7 +163,7 @@ const planWriteRequests = (
   }: { readonly cache: ObjectCache; readonly writtenSplits: WrittenSplits; readonly isWanted: () => boolean },
 ): Result<readonly WriteRequest[], WriteOutcome> => {
   const foreignObject =
-    intent.kind === 'traffic' ? findForeignRouterObject(cache, rollout.plan.target, context.guard) : null;
+    intent.kind === 'traffic' ? findObjectBlockingCanaryRouteName(cache, rollout.plan.target, context.guard) : null;
   if (foreignObject !== null) {
     const why = `${formatObjectRef(foreignObject)} already exists and does not belong to this rollout, but the canary route needs that name`;
     return problem(buildRejectedWriteOutcome('object-exists', why, true));
@@ -180,7 +180,7 @@ const planWriteRequests = (
  * Returns warnings about changes that other clients made to the rollout's objects, and that the rollout leaves in
  * place. Each is reported only once.
  */
-const listToleratedChangeWarnings = (
+const listWarningsForKeptExternalChanges = (
   { router, workload }: ReconcileContext,
   { plan, warnings }: Rollout,
   intent: WriteIntent,
@@ -227,7 +227,7 @@ export const executeWriteIntent = async (
   for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt += 1) {
     const canUseCache = isRollback && attempt === 0 && areRoutesCached(context, rollout, latestCache);
     if (!canUseCache) {
-      const refs = listRefsForWrite(context, rollout, intent);
+      const refs = listObjectsToReadBeforeWrite(context, rollout, intent);
       const readResult = await readObjectsIntoCache(context.cluster, refs, signal, routes);
       if (readResult.kind === 'failed') return toFailedWriteOutcome(readResult.problem, readResult.what, intent);
       const unreadRoute = intent.kind === 'last-resort' ? null : findUnreadRoute(readResult.cache, routes);
@@ -237,13 +237,13 @@ export const executeWriteIntent = async (
       options.remember(latestCache);
     }
 
-    const adoptionRequests = buildAdoptionRequests(context, rollout, intent, latestCache);
+    const adoptionRequests = buildPatchesAdoptingEarlierRunObjects(context, rollout, intent, latestCache);
     if (adoptionRequests.length > 0) {
       const mustReadAgain = await adoptLateCreatedObjects(context, adoptionRequests, { signal, isWanted });
       if (mustReadAgain) continue;
     }
     if (intent.kind === 'commit') {
-      const updateBlocker = await findCommitBlocker(context, rollout, latestCache, signal);
+      const updateBlocker = await findWhyStableUpdateWouldFail(context, rollout, latestCache, signal);
       if (updateBlocker !== null)
         return buildRejectedWriteOutcome('stable-changed', `Stable cannot be updated: ${updateBlocker}`, true);
     }
@@ -265,7 +265,7 @@ export const executeWriteIntent = async (
     const sendResult = await sendWriteRequests(context, planned.value, { inParallel: isRollback, signal, isWanted });
     if (sendResult.kind === 'cancelled') return CANCELLED_OUTCOME;
     if (sendResult.kind === 'sent')
-      return { kind: 'done', notes: listToleratedChangeWarnings(context, rollout, intent, latestCache) };
+      return { kind: 'done', notes: listWarningsForKeptExternalChanges(context, rollout, intent, latestCache) };
     if (sendResult.problem.kind !== 'conflict')
       return toFailedWriteOutcome(sendResult.problem, sendResult.subject, intent);
   }
@@ -289,8 +289,12 @@ const touchesCopiedResources = (intent: WriteIntent): boolean => {
   return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
 };
 
-const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: WriteIntent): readonly ReadRef[] => {
-  const refs = [...listPollRefs(context, plan, 'full')];
+const listObjectsToReadBeforeWrite = (
+  context: ReconcileContext,
+  { plan }: Rollout,
+  intent: WriteIntent,
+): readonly ReadRef[] => {
+  const refs = [...listObjectsToPoll(context, plan, 'full')];
   if (touchesCopiedResources(intent)) refs.push(...plan.target.companions.map(({ ref }) => ref));
   if (intent.kind === 'watchdog') refs.push(...listWatchdogRefs(context, plan));
   return refs;

@@ -1,12 +1,12 @@
 import { followObjectChanges } from '../../kube/client/follow-object.ts';
 import {
-  buildRawCommandKey,
   COMMAND_ANNOTATION,
   COMMAND_BY_ANNOTATION,
   COMMAND_ID_ANNOTATION,
   formatCommandAcknowledgement,
   formatCommandAnnotation,
   isCommandAcknowledged,
+  joinCommandTextAndId,
   readCommandAnnotation,
   sanitizeAnnotationText,
 } from '../../kube/objects/command-annotation.ts';
@@ -156,7 +156,7 @@ const writePendingCommand = (
     [COMMAND_BY_ANNOTATION]: by,
     [COMMAND_ID_ANNOTATION]: id,
   };
-  const done = { ...command, by, id, raw: buildRawCommandKey(formatCommandAnnotation(command), id) };
+  const done = { ...command, by, id, raw: joinCommandTextAndId(formatCommandAnnotation(command), id) };
   const planPatch = ({ metadata: { uid, annotations } }: KubeObject): PlannedPatch<RolloutCommand> => {
     const operations: PatchOperation[] = [{ op: 'test', path: '/metadata/uid', value: uid ?? '' }];
     if (annotations === undefined) operations.push({ op: 'add', path: '/metadata/annotations', value: {} });

@@ -77,7 +77,7 @@ export const createLeaseLock = (cluster: Cluster, namespace: string, name: strin
   const renewLease: Lock['renew'] = (holder, token, signal) =>
     patchLease(
       [
-        ...buildLeaseHolderTests(holder, token),
+        ...buildPatchTestsForLeaseHolder(holder, token),
         { op: 'add', path: '/spec/renewTime', value: formatMicroTime(clock.now()) },
       ],
       signal,
@@ -94,7 +94,10 @@ export const createLeaseLock = (cluster: Cluster, namespace: string, name: strin
       return response.kind === 'conflict' ? renewLease(holder, token, signal) : { kind: 'failed', problem: response };
     },
     free: (holder, token, signal) =>
-      patchLease([...buildLeaseHolderTests(holder, token), { op: 'remove', path: '/spec/holderIdentity' }], signal),
+      patchLease(
+        [...buildPatchTestsForLeaseHolder(holder, token), { op: 'remove', path: '/spec/holderIdentity' }],
+        signal,
+      ),
     remove: (holder, token, signal) => deleteLease(cluster, ref, readLease, { holder, token }, signal),
   };
 };
@@ -105,7 +108,7 @@ export interface LockClaim {
   readonly token: string;
 }
 
-const buildLeaseHolderTests = (holder: LockHolder, token: string): readonly PatchOperation[] => [
+const buildPatchTestsForLeaseHolder = (holder: LockHolder, token: string): readonly PatchOperation[] => [
   { op: 'test', path: '/spec/holderIdentity', value: holder.id },
   { op: 'test', path: buildAnnotationPointer(LOCK_TOKEN_ANNOTATION), value: token },
 ];

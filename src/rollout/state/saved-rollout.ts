@@ -1,6 +1,6 @@
-import { withoutRecentReadings } from '../../analysis/comparing.ts';
+import { withoutRecentScrapes } from '../../analysis/comparing.ts';
 import { NO_PENDING_SHARE } from '../../analysis/metric-state.ts';
-import { closeOpenDispersionBlocks } from '../../analysis/overdispersion.ts';
+import { finaliseOpenDispersionWindows } from '../../analysis/overdispersion.ts';
 import { canRouteAcrossNamespaces } from '../../kube/objects/cross-namespace.ts';
 import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
@@ -43,9 +43,9 @@ export const serialiseRollout = (
     ...rest,
     holder,
     open: [],
-    metrics: rest.metrics.map(withoutRecentReadings).map((metric) => ({
+    metrics: rest.metrics.map(withoutRecentScrapes).map((metric) => ({
       ...metric,
-      streams: metric.streams.map(toSavedStream),
+      streams: metric.streams.map(prepareMetricEvidenceForSaving),
       cursors: {},
       lives: {},
       doubts: [],
@@ -81,8 +81,8 @@ const withoutPerRouteCounts = ({
   ...metric
 }: MetricState): MetricState => metric;
 
-const toSavedStream = (stream: EvidenceStream): EvidenceStream =>
-  stream.clumps === undefined ? stream : { ...stream, clumps: closeOpenDispersionBlocks(stream.clumps) };
+const prepareMetricEvidenceForSaving = (stream: EvidenceStream): EvidenceStream =>
+  stream.clumps === undefined ? stream : { ...stream, clumps: finaliseOpenDispersionWindows(stream.clumps) };
 
 const truncateLongStrings = (_key: string, value: unknown): unknown =>
   typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : value;
@@ -102,25 +102,26 @@ const keepNewestCommands = (commands: Rollout['asked']): Rollout['asked'] => {
  * if it does not match the schema, or refers to objects that this rollout may not touch.
  */
 export const deserialiseRollout = (text: string | undefined, bounds: StateBounds): SavedRollout => {
-  if (text === undefined || text === '') return buildUnreadableResult('the ConfigMap has no state');
-  if (Buffer.byteLength(text) > MAX_STATE_BYTES) return buildUnreadableResult('the state exceeds the size limit');
+  if (text === undefined || text === '') return buildUnreadableStateResult('the ConfigMap has no state');
+  if (Buffer.byteLength(text) > MAX_STATE_BYTES) return buildUnreadableStateResult('the state exceeds the size limit');
   const content = parseJson(text);
-  if (typeof content !== 'object' || content === null) return buildUnreadableResult('the state is not a JSON object');
+  if (typeof content !== 'object' || content === null)
+    return buildUnreadableStateResult('the state is not a JSON object');
   const version = 'schemaVersion' in content ? content.schemaVersion : undefined;
   if (typeof version === 'number' && version > 1) {
-    return buildUnreadableResult(`it was written by a newer version of this action (state version ${version})`);
+    return buildUnreadableStateResult(`it was written by a newer version of this action (state version ${version})`);
   }
   const parsed = parseRolloutState(content);
-  if (parsed === null) return buildUnreadableResult('the state is nested too deeply');
+  if (parsed === null) return buildUnreadableStateResult('the state is nested too deeply');
   if (!parsed.success) {
     const issues = parsed.error.issues
       .slice(0, 3)
       .map((issue) => `${issue.path.join('.') || 'state'}: ${issue.message}`);
-    return buildUnreadableResult(`the state is invalid (${issues.join('; ')})`);
+    return buildUnreadableStateResult(`the state is invalid (${issues.join('; ')})`);
   }
   const rollout: Rollout = parsed.data;
-  const violation = findStateBoundsViolation(rollout, bounds);
-  return violation === null ? { kind: 'rollout', rollout } : buildUnreadableResult(violation);
+  const violation = findWhySavedStateIsNotAllowed(rollout, bounds);
+  return violation === null ? { kind: 'rollout', rollout } : buildUnreadableStateResult(violation);
 };
 
 /** Validates the state against its schema. Returns null if it is nested too deeply for the parser. */
@@ -133,13 +134,13 @@ const parseRolloutState = (content: object): ReturnType<typeof rolloutSchema.saf
   }
 };
 
-const buildUnreadableResult = (why: string): SavedRollout => ({ kind: 'unreadable', why });
+const buildUnreadableStateResult = (why: string): SavedRollout => ({ kind: 'unreadable', why });
 
 /**
  * Returns a message if the state refers to objects that this rollout may not touch, or does not match its own plan.
  * Returns null otherwise.
  */
-const findStateBoundsViolation = ({ plan, step, metrics }: Rollout, bounds: StateBounds): string | null => {
+const findWhySavedStateIsNotAllowed = ({ plan, step, metrics }: Rollout, bounds: StateBounds): string | null => {
   const { target } = plan;
   if (target.namespace !== bounds.namespace || target.deployment !== bounds.deployment) {
     return `the state belongs to ${target.namespace}/${target.deployment}`;

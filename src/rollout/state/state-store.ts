@@ -153,17 +153,18 @@ const acquireLockAndState = async (
     const saved = state.kind === 'ok' && state.value !== null ? parseStateConfigMap(state.value, context.bounds) : null;
     const holderInfo = toLockHolderInfo(acquisition.lease, saved);
     return {
-      acquired: holderInfo ?? buildAcquireFailure({ kind: 'conflict', message: 'the Lease has just been released' }),
+      acquired:
+        holderInfo ?? buildLockAcquisitionFailure({ kind: 'conflict', message: 'the Lease has just been released' }),
       sentAt: null,
     };
   }
   const claimed = await retryWhileApiUnavailable(context, signal, async () => {
-    const response = await claimStateConfigMap(context, claim, signal);
+    const response = await writeLockTokenToStateConfigMap(context, claim, signal);
     return response.kind === 'ok' ? ok(response.value) : problem(response);
   });
   if (!claimed.ok) {
     await releaseUnusedLock(context, claim, acquisition.isNew, signal);
-    return { acquired: buildAcquireFailure(claimed.problem), sentAt: null };
+    return { acquired: buildLockAcquisitionFailure(claimed.problem), sentAt: null };
   }
   const { value } = claimed;
   const rollout = value === null ? null : parseStateConfigMap(value, context.bounds);
@@ -202,7 +203,7 @@ const releaseUnusedLock = (
     return result.kind === 'failed' ? problem(result.problem) : ok(null);
   });
 
-const buildAcquireFailure = (problem: CallProblem): AcquireLockResult => ({ kind: 'failed', problem });
+const buildLockAcquisitionFailure = (problem: CallProblem): AcquireLockResult => ({ kind: 'failed', problem });
 
 /**
  * Renews the Lease, and recreates it if it was deleted. If it may have expired, it is read first, because another run
@@ -280,7 +281,7 @@ const restoreDeletedLease = async (
  * Writes this run's token on the state ConfigMap, so that no other run can save from then on. The response contains the
  * latest saved state.
  */
-const claimStateConfigMap = async (
+const writeLockTokenToStateConfigMap = async (
   context: StoreContext,
   claim: LockClaim,
   signal: AbortSignal,
@@ -330,7 +331,7 @@ const saveRolloutState = async (
       if (created.kind === 'ok') return { kind: 'saved' };
       if (created.kind !== 'conflict') return buildSaveFailure(created);
     }
-    const claimed = await claimStateConfigMap(context, claim, signal);
+    const claimed = await writeLockTokenToStateConfigMap(context, claim, signal);
     if (claimed.kind !== 'ok') return buildSaveFailure(claimed);
   }
   return buildSaveFailure({ kind: 'conflict', message: 'too many conflicts while saving the state ConfigMap' });

@@ -10,7 +10,7 @@ import { buildWatchdogJob, getStateConfigMapRef, getWatchdogJobRef, MANAGED_BY_L
 import { formatWatchdogRole } from './role.ts';
 import { evaluateWatchdogStartup } from './startup.ts';
 
-const isManagedByAction = (job: KubeObject): boolean =>
+const hasCanaryRolloutManagedByLabel = (job: KubeObject): boolean =>
   Object.entries(MANAGED_BY_LABELS).every(([key, value]) => job.metadata.labels?.[key] === value);
 
 /**
@@ -21,7 +21,9 @@ const findCurrentWatchdogJob = (cache: ObjectCache, target: Target): KubeObject 
   const job = getCachedObject(cache, getWatchdogJobRef(target));
   const uid = getCachedObject(cache, getStateConfigMapRef(target))?.metadata.uid;
   const isOwned = job?.metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false;
-  return job !== null && isManagedByAction(job) && isOwned && job.metadata.deletionTimestamp === undefined ? job : null;
+  return job !== null && hasCanaryRolloutManagedByLabel(job) && isOwned && job.metadata.deletionTimestamp === undefined
+    ? job
+    : null;
 };
 
 const buildJobDeleteRequest = (job: KubeObject, target: Target): WriteRequest => ({
@@ -53,7 +55,7 @@ const getWatchdogHealth = (job: KubeObject): WatchdogHealth => {
 
 const buildWatchdogRemovalRequests = (cache: ObjectCache, target: Target): readonly WriteRequest[] => {
   const job = getCachedObject(cache, getWatchdogJobRef(target));
-  if (job === null || !isManagedByAction(job) || job.metadata.deletionTimestamp !== undefined) return [];
+  if (job === null || !hasCanaryRolloutManagedByLabel(job) || job.metadata.deletionTimestamp !== undefined) return [];
   return [buildJobDeleteRequest(job, target)];
 };
 

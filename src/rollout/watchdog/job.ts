@@ -93,7 +93,7 @@ const buildWatchdogScriptArguments = ({ returns, guard, plan }: WatchdogOrders):
     toGoEscapedJson(body),
   ]);
 
-const buildLastResortEnv = (
+const buildWatchdogSelectorFallbackEnv = (
   request: WriteRequest | null,
   { guard }: WatchdogOrders,
 ): Readonly<Record<string, string>> => ({
@@ -113,7 +113,7 @@ const buildWatchdogScriptEnv = (
   ROLLOUT: orders.guard.wayBack.value,
   AFTER: String(toWholeSeconds(afterMs)),
   EVERY: String(POLL_INTERVAL_SECONDS),
-  ...buildLastResortEnv(orders.lastResort, orders),
+  ...buildWatchdogSelectorFallbackEnv(orders.lastResort, orders),
   // The watchdog script measures time by the system's uptime, because that clock is monotonic.
   CLOCK: '/proc/uptime',
   HOME: HOME_DIR,

@@ -164,7 +164,7 @@ export interface ActionAnnotation {
   readonly text: string;
 }
 
-export const parseActionAnnotationForm = (form: Json): ActionAnnotation | null => {
+export const parseSavedAlbActionAnnotation = (form: Json): ActionAnnotation | null => {
   const { key, text } = asRecord(form);
   return typeof key === 'string' && typeof text === 'string' ? { key, text } : null;
 };

@@ -12,7 +12,7 @@ import {
 import type { Target } from '../../model/plan.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { isClaimedByRollout } from '../base/findings.ts';
+import { isRouteAnnotatedByThisRollout } from '../base/findings.ts';
 import { createIngressKind, hasIngressClass } from '../base/ingress.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
@@ -36,15 +36,15 @@ import {
   findKeyIgnoringCase,
   listAlbActionNames,
   listAlbIngressBackends,
-  parseActionAnnotationForm,
   parseAlbActionRule,
+  parseSavedAlbActionAnnotation,
 } from './actions.ts';
 import {
-  checkActionServicePorts,
+  checkAlbActionsWithOneTargetGroup,
+  checkAlbForwardActionPorts,
   checkAlbIngress,
   checkAlbTargetType,
-  checkSingleTargetGroupActions,
-  listRulesLosingAuth,
+  listAlbRulesLosingAuthWithCanary,
 } from './check.ts';
 import { albPreviewAdapter } from './preview.ts';
 import {
@@ -104,9 +104,9 @@ const isAlbIngress = (object: KubeObject): boolean =>
  * Restores an ALB action annotation to its exact original text. Returns null if it differs from the original in more
  * than the canary backends and the weights.
  */
-const restoreActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule, record, object) => {
-  const currentAnnotation = parseActionAnnotationForm(rule.form);
-  const originalAnnotation = parseActionAnnotationForm(record.form);
+const restoreAlbActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule, record, object) => {
+  const currentAnnotation = parseSavedAlbActionAnnotation(rule.form);
+  const originalAnnotation = parseSavedAlbActionAnnotation(record.form);
   if (currentAnnotation === null || originalAnnotation?.key !== currentAnnotation.key) return null;
   const stables = rule.backends.filter(({ role }) => role === 'stable');
   const changes: PatchOperation[] = [];
@@ -134,14 +134,14 @@ const restoreActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule,
  * Turns patch operations on the parsed JSON of ALB actions into operations that replace the text of each action's
  * annotation.
  */
-const encodeActionOperations = (
+const encodeAlbActionPatchOperations = (
   { object, rules: actionRules }: WeightedRoute,
   operations: readonly PatchOperation[],
   shouldTestOldText: boolean,
 ): readonly PatchOperation[] => {
   const encodedOperations = operations.filter(({ path }) => !path.startsWith(`${DECODED_POINTER_PREFIX}/`));
   for (const { form } of actionRules) {
-    const key = parseActionAnnotationForm(form)?.key;
+    const key = parseSavedAlbActionAnnotation(form)?.key;
     if (key === undefined) continue;
     const actionPointer = `${buildAlbActionJsonPointer(key)}/`;
     const actionOperations = operations
@@ -178,17 +178,17 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
     ];
   },
   remove: buildRemoveBackendOperations,
-  restoreForm: restoreActionAnnotation,
+  restoreForm: restoreAlbActionAnnotation,
   rename: ({ at, fields }, { service }) => {
     const name = findKeyIgnoringCase(fields, 'serviceName');
     return service === null || name === null ? [] : [buildAddOperation(`${at}/${name}`, service)];
   },
   define: (route, serviceNames) => copyServiceAnnotationsToIngress(route, service, serviceNames),
   undefine: removeCopiedAnnotations,
-  encode: encodeActionOperations,
+  encode: encodeAlbActionPatchOperations,
   check: checkAlbIngress,
   listWrittenFields: ({ form }: RouteRule) => {
-    const key = parseActionAnnotationForm(form)?.key;
+    const key = parseSavedAlbActionAnnotation(form)?.key;
     return key === undefined ? [] : [`metadata.annotations[${key}]`];
   },
 });
@@ -199,17 +199,19 @@ const findStableService = (cache: ObjectCache, { namespace, service }: Target): 
 /**
  * Before the first write, checks the settings that the AWS Load Balancer Controller also reads from stable's Service.
  */
-const checkIngressAgainstService = (cache: ObjectCache, target: Target): readonly Finding[] => {
+const checkAlbSettingsOfStableService = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const service = findStableService(cache, target);
   if (service === null) return [];
-  const unclaimedRoutes = listExistingRoutes(cache, target).filter((route) => !isClaimedByRollout(route, target));
+  const unclaimedRoutes = listExistingRoutes(cache, target).filter(
+    (route) => !isRouteAnnotatedByThisRollout(route, target),
+  );
   const findings: Finding[] = [];
   for (const route of unclaimedRoutes) findings.push(...checkAlbTargetType(route, service));
   for (const { ref, object } of unclaimedRoutes) {
     const rules = parseAlbIngressRules(object, target);
-    if (rules.ok) findings.push(...checkActionServicePorts({ ref, rules: rules.value }, service));
+    if (rules.ok) findings.push(...checkAlbForwardActionPorts({ ref, rules: rules.value }, service));
   }
-  for (const route of unclaimedRoutes) findings.push(...checkSingleTargetGroupActions(route, service, target));
+  for (const route of unclaimedRoutes) findings.push(...checkAlbActionsWithOneTargetGroup(route, service, target));
   return findings;
 };
 
@@ -227,7 +229,7 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
     settleMs: 120_000,
     listRelatedReads: ({ namespace, service: name }) =>
       name === null ? [] : [createObjectRef(SERVICE, namespace, name)],
-    checkRelated: checkIngressAgainstService,
+    checkRelated: checkAlbSettingsOfStableService,
     writes: [
       'the JSON of the annotations `alb.ingress.kubernetes.io/actions.<name>` that forward to the Service',
       'during the rollout, the `auth-…` and `target-control-port.…` annotations that apply only to the stable Service',
@@ -241,7 +243,7 @@ const albWeightedRouter: TrafficRouter = {
     // Repeats the check that a canary target group would not change the ALB's authentication, because auth annotations
     // may have been added to the Service since pre-flight.
     const routeLosingAuth = listExistingRoutes(cache, target).find(
-      ({ object }) => service !== null && listRulesLosingAuth(object, service, target).length > 0,
+      ({ object }) => service !== null && listAlbRulesLosingAuthWithCanary(object, service, target).length > 0,
     );
     if (routeLosingAuth !== undefined)
       return problem(

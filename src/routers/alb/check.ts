@@ -15,8 +15,8 @@ import {
   getFieldIgnoringCase,
   listAlbActionNames,
   listAlbIngressBackends,
-  parseActionAnnotationForm,
   parseAlbActionRule,
+  parseSavedAlbActionAnnotation,
 } from './actions.ts';
 import { findAuthAnnotationsToCopy, getAlbAnnotations, resolveAlbAuthConfig } from './service-annotations.ts';
 
@@ -68,9 +68,9 @@ const formatForwardActionAdvice = (
   ].join('\n');
 };
 
-const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
+const checkIngressPathsWithoutAlbAction = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
   const isDirectStableRule = (rule: RouteRule): boolean =>
-    parseActionAnnotationForm(rule.form) === null && hasStableBackend(rule);
+    parseSavedAlbActionAnnotation(rule.form) === null && hasStableBackend(rule);
   const directRules = route.rules.filter(isDirectStableRule);
   const backends = listAlbIngressBackends(route.object).filter(({ text }) =>
     directRules.some((rule) => rule.text === text),
@@ -93,7 +93,7 @@ const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames
  * Reports an Ingress path whose action annotation has a prefix other than `alb.ingress.kubernetes.io/`, which is the
  * only supported one.
  */
-const checkActionAnnotationPrefix = (route: WeightedRoute): readonly Finding[] => {
+const checkAlbActionAnnotationPrefix = (route: WeightedRoute): readonly Finding[] => {
   const keys = Object.keys(route.object.metadata.annotations ?? {});
   const findings: Finding[] = [];
   for (const name of listAlbActionNames(route.object)) {
@@ -114,7 +114,7 @@ const checkActionAnnotationPrefix = (route: WeightedRoute): readonly Finding[] =
 
 /** Reads the `targetGroupStickinessConfig` of a rule's action annotation. It is empty if the rule has none. */
 const readGroupStickinessConfig = (object: KubeObject, { form }: Pick<RouteRule, 'form'>): UnknownRecord => {
-  const annotation = parseActionAnnotationForm(form);
+  const annotation = parseSavedAlbActionAnnotation(form);
   if (annotation === null) return {};
   const action = parseAnnotationObject(object, annotation.key) ?? {};
   const forwardConfig = asRecord(getFieldIgnoringCase(action, 'forwardConfig'));
@@ -153,8 +153,8 @@ export const checkAlbIngress: NonNullable<RouteAdapter['check']> = (route, servi
 
   const stableRules = route.rules.filter(hasStableBackend);
   const findings: Finding[] = [];
-  if (stableRules.length === 0) findings.push(...checkActionAnnotationPrefix(route));
-  findings.push(...checkPathsWithoutAction(route, serviceNames));
+  if (stableRules.length === 0) findings.push(...checkAlbActionAnnotationPrefix(route));
+  findings.push(...checkIngressPathsWithoutAlbAction(route, serviceNames));
   for (const rule of stableRules) findings.push(...checkTargetGroupStickiness(route, rule));
   findings.push(...checkIngressGroup(route));
   return findings;
@@ -183,13 +183,13 @@ export const checkAlbTargetType = (
  * Reports an ALB action whose `servicePort` is not a port of the Service. The AWS Load Balancer Controller cannot build
  * a target group for it (pkg/k8s/service_utils.go, `LookupServicePort`).
  */
-export const checkActionServicePorts = (
+export const checkAlbForwardActionPorts = (
   route: Pick<WeightedRoute, 'ref' | 'rules'>,
   service: KubeObject,
 ): readonly Finding[] => {
   const ports = asBuiltInKind('Service', service).spec?.ports ?? [];
   const backends = route.rules
-    .filter(({ form }) => parseActionAnnotationForm(form) !== null)
+    .filter(({ form }) => parseSavedAlbActionAnnotation(form) !== null)
     .flatMap((rule) => listBackendsByRole(rule, 'stable'));
   const unknownPortBackend = backends.find(
     ({ pair }) => !ports.some(({ port, name }) => pair === String(port) || pair === name),
@@ -226,7 +226,7 @@ const listSingleTargetGroupRules = (object: KubeObject, serviceNames: ServiceNam
  * (enhanced_backend_builder.go, buildAuthConfig). Returns none if the rollout can avoid the change by copying those
  * annotations to the Ingress.
  */
-export const listRulesLosingAuth = (
+export const listAlbRulesLosingAuthWithCanary = (
   object: KubeObject,
   service: KubeObject,
   serviceNames: ServiceNames,
@@ -291,7 +291,7 @@ const readStickinessSeconds = (attributes: ReadonlyMap<string, string>): number 
  * one moves stable's users between pods, because all groups share the `AWSALB` cookie. Application cookies stop working
  * entirely. https://docs.aws.amazon.com/elasticloadbalancing/latest/application/sticky-sessions.html
  */
-const checkStickyTargets = (
+const checkAlbStickySessions = (
   route: WeightedRoute,
   rule: Pick<RouteRule, 'text' | 'form'>,
   service: KubeObject,
@@ -327,7 +327,7 @@ const checkStickyTargets = (
  * Checks the authentication and stickiness of each ALB action that forwards only to stable. If the Ingress routes to
  * stable without an action, stickiness is checked for the action that pre-flight tells the user to add.
  */
-export const checkSingleTargetGroupActions = (
+export const checkAlbActionsWithOneTargetGroup = (
   route: Pick<WeightedRoute, 'ref' | 'object'>,
   service: KubeObject,
   serviceNames: ServiceNames,
@@ -339,9 +339,9 @@ export const checkSingleTargetGroupActions = (
   );
   const actions = rules.length === 0 && hasDirectBackend ? [{ text: 'the suggested action', form: null }] : rules;
   return [
-    ...listRulesLosingAuth(route.object, service, serviceNames).map((rule) =>
+    ...listAlbRulesLosingAuthWithCanary(route.object, service, serviceNames).map((rule) =>
       buildServiceAuthFinding(routeWithRules, rule, service),
     ),
-    ...actions.flatMap((rule) => checkStickyTargets(routeWithRules, rule, service)),
+    ...actions.flatMap((rule) => checkAlbStickySessions(routeWithRules, rule, service)),
   ];
 };

@@ -47,7 +47,7 @@ const buildAlbPathPatterns = ({ path: text = '', pathType }: IngressPathEntry['f
   return trimmedPath === '' ? ['/*'] : [trimmedPath, `${trimmedPath}/*`];
 };
 
-const listConditionValues = (condition: UnknownRecord): readonly string[] =>
+const listAlbConditionValues = (condition: UnknownRecord): readonly string[] =>
   Object.values(condition)
     .filter(isRecord)
     .flatMap((config) => Object.values(config))
@@ -55,8 +55,11 @@ const listConditionValues = (condition: UnknownRecord): readonly string[] =>
     .map((value) => asString(value) ?? JSON.stringify(asRecord(value)));
 
 /** Counts a listener rule's match values and its wildcards, and returns the larger count. */
-const countMatchEvaluations = ({ host, fields }: IngressPathEntry, conditions: readonly UnknownRecord[]): number => {
-  const matchValues = [...buildAlbPathPatterns(fields), ...conditions.flatMap(listConditionValues)];
+const countAlbRuleMatchEvaluations = (
+  { host, fields }: IngressPathEntry,
+  conditions: readonly UnknownRecord[],
+): number => {
+  const matchValues = [...buildAlbPathPatterns(fields), ...conditions.flatMap(listAlbConditionValues)];
   if (host) matchValues.push(host);
   return Math.max(matchValues.length, matchValues.join('').replace(/[^*?]/g, '').length);
 };
@@ -70,11 +73,11 @@ const TRANSFORMS_PREFIX = `${ALB_ANNOTATION_PREFIX}transforms.`;
  */
 const MAX_ACTION_NAME_LENGTH = 48;
 
-const buildPreviewActionBaseName = (service: string): string =>
+const buildPreviewAlbActionBaseName = (service: string): string =>
   truncateNameWithHash(`${PREVIEW_ACTION_PREFIX}${service}`, MAX_ACTION_NAME_LENGTH);
-const isPreviewActionName = (name: string, service: string): boolean =>
-  name.startsWith(`${buildPreviewActionBaseName(service)}-`) &&
-  /^\d+$/.test(name.slice(buildPreviewActionBaseName(service).length + 1));
+const isPreviewAlbActionName = (name: string, service: string): boolean =>
+  name.startsWith(`${buildPreviewAlbActionBaseName(service)}-`) &&
+  /^\d+$/.test(name.slice(buildPreviewAlbActionBaseName(service).length + 1));
 
 const getCohortHeaderName = ({ kind, name }: Cohort): string => (kind === 'header' ? name : 'Cookie');
 
@@ -93,7 +96,7 @@ const buildCohortHeaderConditions = (cohort: Cohort): readonly UnknownRecord[] =
   return [buildCondition(cookie, `${cookie};*`), buildCondition(`*; ${cookie}`, `*; ${cookie};*`)];
 };
 
-const readActionConditions = (object: KubeObject, name: string): readonly UnknownRecord[] | null =>
+const readAlbActionConditions = (object: KubeObject, name: string): readonly UnknownRecord[] | null =>
   parseAnnotationList(object, `${CONDITIONS_PREFIX}${name}`)?.map(asRecord) ?? null;
 
 const hasHeaderCondition = (conditions: readonly UnknownRecord[], header: string): boolean =>
@@ -108,7 +111,7 @@ const buildForwardActionJson = (serviceName: string, servicePort: unknown): stri
   JSON.stringify({ type: 'forward', forwardConfig: { targetGroups: [{ serviceName, servicePort, weight: 1 }] } });
 
 /** Returns the port on which an ALB action forwards to stable, or null if the action sends stable no traffic. */
-const findStablePortInAction = (object: KubeObject, name: string, service: string): unknown => {
+const findStablePortInAlbAction = (object: KubeObject, name: string, service: string): unknown => {
   const rule = parseAlbActionRule(object, name, 0, toPreviewServiceNames(object, service, ''));
   if (!rule.ok || rule.value === null) return null;
   const stable = rule.value.backends.find(({ role, weight }) => role === 'stable' && weight > 0);
@@ -135,16 +138,16 @@ const listPathsForPreview = (
 ): Result<readonly StablePath[], string> => {
   const stablePaths: StablePath[] = [];
   for (const backend of listAlbIngressBackends(object)) {
-    const port = backend.isAction ? findStablePortInAction(object, backend.service, service) : null;
+    const port = backend.isAction ? findStablePortInAlbAction(object, backend.service, service) : null;
     if (port === null) continue;
     const { path } = backend;
-    const conditions = readActionConditions(object, backend.service);
+    const conditions = readAlbActionConditions(object, backend.service);
     if (path === undefined) return problem(`${backend.text} cannot have conditions. Use a path instead`);
     if (conditions === null) return problem(`the annotation ${CONDITIONS_PREFIX}${backend.service} is not a list`);
     const name = getCohortHeaderName(cohort);
     if (hasHeaderCondition(conditions, name)) return problem(`${backend.text} already matches on the header ${name}`);
     const evaluationCounts = buildCohortHeaderConditions(cohort).map((condition) =>
-      countMatchEvaluations(path, [...conditions, condition]),
+      countAlbRuleMatchEvaluations(path, [...conditions, condition]),
     );
     if (evaluationCounts.some((count) => count > MAX_MATCH_EVALUATIONS))
       return problem(`${backend.text} is at the AWS limit for conditions. One more would block all further changes`);
@@ -171,7 +174,7 @@ const buildPreviewAnnotationOperations = (
   return operations;
 };
 
-const withUseAnnotationBackend = (path: UnknownRecord, name: string): Json =>
+const withAlbActionAsBackend = (path: UnknownRecord, name: string): Json =>
   cloneJsonWithChanges({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
 
 /**
@@ -179,7 +182,7 @@ const withUseAnnotationBackend = (path: UnknownRecord, name: string): Json =>
  * first, so that the remaining indexes stay valid.
  */
 const readPreviewIngressPaths = (object: KubeObject, service: string): readonly PreviewRule[] => {
-  const previewPaths = listIngressPaths(object).filter((path) => isPreviewActionName(path.service ?? '', service));
+  const previewPaths = listIngressPaths(object).filter((path) => isPreviewAlbActionName(path.service ?? '', service));
   if (previewPaths.length === 0) return [];
   const identity = previewPaths.map((path) =>
     buildTestOperation(`${path.at}/backend/service/name`, path.service ?? ''),
@@ -209,7 +212,7 @@ interface ForwardTargetGroup {
  * Reads a preview's ALB action annotation, together with its `conditions` and `transforms` annotations, as one
  * `PreviewRule`.
  */
-const readPreviewAction = (object: KubeObject, name: string, service: string): PreviewRule => {
+const readPreviewAlbAction = (object: KubeObject, name: string, service: string): PreviewRule => {
   const keys = Object.keys(object.metadata.annotations ?? {});
   const actionKey = `${ALB_ACTIONS_PREFIX}${name}`;
   const action: ForwardAction = asRecord(parseAnnotationObject(object, actionKey));
@@ -239,7 +242,7 @@ const insertPreviewPaths: PreviewRulesAdapter['open'] = (object, service, target
   const headers = buildCohortHeaderConditions(cohort);
   const stableActions = [...new Set(stablePaths.value.map(({ action }) => action))];
   const buildPreviewActionName = ({ action }: StablePath, conditionIndex: number): string =>
-    `${buildPreviewActionBaseName(service)}-${stableActions.indexOf(action) * headers.length + conditionIndex}`;
+    `${buildPreviewAlbActionBaseName(service)}-${stableActions.indexOf(action) * headers.length + conditionIndex}`;
 
   const operations: PatchOperation[] = [];
   for (const stablePath of stablePaths.value) {
@@ -252,7 +255,7 @@ const insertPreviewPaths: PreviewRulesAdapter['open'] = (object, service, target
   for (const stablePath of stablePaths.value.toReversed()) {
     for (const conditionIndex of headers.keys()) {
       const name = buildPreviewActionName(stablePath, conditionIndex);
-      operations.push(buildAddOperation(stablePath.path.at, withUseAnnotationBackend(stablePath.path.fields, name)));
+      operations.push(buildAddOperation(stablePath.path.at, withAlbActionAsBackend(stablePath.path.fields, name)));
     }
   }
   return ok(operations);
@@ -268,7 +271,7 @@ export const albPreviewAdapter: PreviewRulesAdapter = {
   open: insertPreviewPaths,
   address: (object, service) => {
     const backend = listAlbIngressBackends(object).find(
-      (candidate) => candidate.isAction && findStablePortInAction(object, candidate.service, service) !== null,
+      (candidate) => candidate.isAction && findStablePortInAlbAction(object, candidate.service, service) !== null,
     );
     return backend?.path === undefined ? null : formatPublicAddress(backend.path.host, backend.path.fields.path);
   },
@@ -276,18 +279,21 @@ export const albPreviewAdapter: PreviewRulesAdapter = {
     const previewActions = Object.keys(object.metadata.annotations ?? {})
       .filter((key) => key.startsWith(ALB_ACTIONS_PREFIX))
       .map((key) => key.slice(ALB_ACTIONS_PREFIX.length))
-      .filter((name) => isPreviewActionName(name, service));
+      .filter((name) => isPreviewAlbActionName(name, service));
     return [
       ...readPreviewIngressPaths(object, service),
-      ...previewActions.map((name) => readPreviewAction(object, name, service)),
+      ...previewActions.map((name) => readPreviewAlbAction(object, name, service)),
     ];
   },
   listWrittenFields: (object, service) => {
-    const names = listAlbActionNames(object).filter((name) => findStablePortInAction(object, name, service) !== null);
+    const names = listAlbActionNames(object).filter(
+      (name) => findStablePortInAlbAction(object, name, service) !== null,
+    );
     return [
       'spec.rules[].http.paths[]',
       ...names.map(
-        (_name, index) => `metadata.annotations[${ALB_ACTIONS_PREFIX}${buildPreviewActionBaseName(service)}-${index}]`,
+        (_name, index) =>
+          `metadata.annotations[${ALB_ACTIONS_PREFIX}${buildPreviewAlbActionBaseName(service)}-${index}]`,
       ),
     ];
   },

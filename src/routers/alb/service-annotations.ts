@@ -73,7 +73,7 @@ const isHttpsRedirectAction = (object: KubeObject, name: string): boolean => {
  * Returns true if copying the stable Service's auth annotations to the Ingress would not change this path's
  * authentication.
  */
-const isPathAuthUnaffected = (
+const isPathAuthUnchangedByCopiedAnnotations = (
   object: KubeObject,
   { isAction, service }: AlbIngressBackend,
   serviceNames: ServiceNames,
@@ -108,7 +108,9 @@ export const findAuthAnnotationsToCopy = (
     missingAnnotations[key] = value;
   }
   const backends = listAlbIngressBackends(ingress);
-  return backends.every((backend) => isPathAuthUnaffected(ingress, backend, serviceNames)) ? missingAnnotations : null;
+  return backends.every((backend) => isPathAuthUnchangedByCopiedAnnotations(ingress, backend, serviceNames))
+    ? missingAnnotations
+    : null;
 };
 
 /**
@@ -116,7 +118,7 @@ export const findAuthAnnotationsToCopy = (
  * their keys contain the Service's name, so stable's do not apply to the canary Service (model_build_target_group.go,
  * buildTargetGroupTargetControlPort).
  */
-const buildControlPortAnnotations = (
+const buildCanaryTargetControlPortAnnotations = (
   ingress: KubeObject,
   service: KubeObject,
   { canaryService }: ServiceNames,
@@ -170,7 +172,7 @@ export const collectAnnotationsForCanary = (
   return {
     ...copiedAnnotations,
     ...findAuthAnnotationsToCopy(ingress, service, serviceNames),
-    ...buildControlPortAnnotations(ingress, service, serviceNames),
+    ...buildCanaryTargetControlPortAnnotations(ingress, service, serviceNames),
   };
 };
 

@@ -1,9 +1,9 @@
 // Builds the pre-flight findings that all routers share.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import { ANNOTATION_PREFIX, createFencingGuard } from '../../kube/objects/fencing-tokens.ts';
+import { ANNOTATION_PREFIX, createRolloutFencingTokens } from '../../kube/objects/fencing-tokens.ts';
 import { formatObjectRef, type KubeObject, type ObjectRef } from '../../kube/objects/objects.ts';
-import { describeCohort } from '../../model/cohort-text.ts';
+import { describeRoutingHeaderOrCookie } from '../../model/cohort-text.ts';
 import type { Target } from '../../model/plan.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
@@ -68,11 +68,11 @@ const describeRouteOwner = ({ object }: Pick<RouteObject, 'object'>): string | n
   return owner === undefined ? null : `its owner, ${owner.kind} ${owner.name}`;
 };
 
-const listFencingTokenKeys = ({ object }: Pick<RouteObject, 'object'>): readonly string[] =>
+const listOwnershipAnnotationKeysOnRoute = ({ object }: Pick<RouteObject, 'object'>): readonly string[] =>
   Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ANNOTATION_PREFIX));
 
-const listRolloutTokenKeys = (target: Target): readonly string[] => {
-  const { holder, wayBack } = createFencingGuard(target.namespace, target.deployment, '', '');
+const listRolloutOwnershipAnnotationKeys = (target: Target): readonly string[] => {
+  const { holder, wayBack } = createRolloutFencingTokens(target.namespace, target.deployment, '', '');
   return [holder.key, wayBack.key];
 };
 
@@ -80,12 +80,12 @@ const listRolloutTokenKeys = (target: Target): readonly string[] => {
  * Returns true if the route has this Deployment's rollout annotations, which means that its canary backends belong to
  * this rollout.
  */
-export const isClaimedByRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
-  listFencingTokenKeys(route).some((key) => listRolloutTokenKeys(target).includes(key));
+export const isRouteAnnotatedByThisRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+  listOwnershipAnnotationKeysOnRoute(route).some((key) => listRolloutOwnershipAnnotationKeys(target).includes(key));
 
 /** Returns true if the route has the annotations of another Deployment's rollout. */
-export const isClaimedByOtherRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
-  listFencingTokenKeys(route).some((key) => !listRolloutTokenKeys(target).includes(key));
+export const isRouteAnnotatedByOtherRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+  listOwnershipAnnotationKeysOnRoute(route).some((key) => !listRolloutOwnershipAnnotationKeys(target).includes(key));
 
 /** Reports a route that is managed by another controller or is being deleted. */
 export const checkRouteMetadata = (route: RouteObject): readonly Finding[] => {
@@ -114,6 +114,6 @@ export const buildPreviewUnsupportedFinding = (ref: ObjectRef, reason: string, c
   createFinding(
     'preview-route-unsupported',
     formatObjectRef(ref),
-    `${formatObjectRef(ref)} cannot route requests with ${describeCohort(cohort)} to the canary: ${reason}`,
+    `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(cohort)} to the canary: ${reason}`,
     'Use another header or cookie, or remove `preview` or `match`.',
   );

@@ -7,7 +7,7 @@ import { createRouteFinding } from '../base/findings.ts';
 import { formatControllerMessage } from '../base/status.ts';
 import type { RouteAdapter, RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
-import { checkSideEffectsOfSplits } from './split-side-effects.ts';
+import { checkNginxSplitsSideEffects } from './split-side-effects.ts';
 import {
   getCanarySessionCookieName,
   listUpstreams,
@@ -25,7 +25,7 @@ import {
  * Reads a VirtualServer's `status.state` (`Valid`, `Warning` or `Invalid`) and the controller's message. The message is
  * truncated, because it can quote user input.
  */
-const readControllerState = ({ object }: Pick<WeightedRoute, 'object'>) => {
+const readVirtualServerStatus = ({ object }: Pick<WeightedRoute, 'object'>) => {
   const status = asRecord(object['status']);
   const { state, reason }: VirtualServerStatus = status;
   return { state, reason, text: formatControllerMessage(status) };
@@ -33,7 +33,7 @@ const readControllerState = ({ object }: Pick<WeightedRoute, 'object'>) => {
 
 /** A VirtualServer's `status.state` has no generation, so it can reject a weight but not confirm it. */
 export const verifyVirtualServerStatus: NonNullable<RouteAdapter['readStatus']> = (route): Verification | null => {
-  const { state, text } = readControllerState(route);
+  const { state, text } = readVirtualServerStatus(route);
   if (state !== 'Invalid') return null;
   return {
     kind: 'refused',
@@ -43,7 +43,7 @@ export const verifyVirtualServerStatus: NonNullable<RouteAdapter['readStatus']> 
 };
 
 const checkVirtualServerAccepted = (route: WeightedRoute, isRolloutStarted: boolean): readonly Finding[] => {
-  const { state, reason, text } = readControllerState(route);
+  const { state, reason, text } = readVirtualServerStatus(route);
   const lacksHost = reason === 'NoVirtualServerFound';
   if (state === 'Invalid' || lacksHost)
     return [createRouteFinding('route-not-accepted', route, ` is not served: ${text}`)];
@@ -159,7 +159,7 @@ export const checkVirtualServer: NonNullable<RouteAdapter['check']> = (route, _s
   const stableRules = route.rules.filter(hasStableBackend);
   if (stableRules.length === 0) findings.push(...checkRouteDelegation(route));
   for (const upstream of listUsedStableUpstreams(route)) findings.push(...checkStableUpstream(route, upstream));
-  findings.push(...checkDynamicWeightReload(route, stableRules), ...checkSideEffectsOfSplits(route));
+  findings.push(...checkDynamicWeightReload(route, stableRules), ...checkNginxSplitsSideEffects(route));
   for (const rule of stableRules) {
     findings.push(...checkRewritePathQuotes(route, rule), ...checkDuplicateStableSplits(route, rule));
   }

@@ -104,7 +104,10 @@ interface LocatedRouteOrMatch {
  * Lists each route of a VirtualServer and its `matches`, all of which can split traffic. A route's own action or splits
  * apply if no match does. Matches that were added for the preview are skipped.
  */
-const listRoutesAndMatches = (object: KubeObject, serviceNames: ServiceNames): readonly LocatedRouteOrMatch[] => {
+const listVirtualServerRoutesAndMatches = (
+  object: KubeObject,
+  serviceNames: ServiceNames,
+): readonly LocatedRouteOrMatch[] => {
   const previewUpstreamNames = listPreviewUpstreamNames(object, serviceNames);
   const routesAndMatches: LocatedRouteOrMatch[] = [];
   for (const [routeIndex, route] of listVirtualServerRoutes(object).entries()) {
@@ -129,11 +132,14 @@ const parseVirtualServerRules: RouteAdapter['parseRules'] = (object, serviceName
   if (!Array.isArray(routes) || !routes.every(isRecord))
     return problem(`spec.${getRoutesFieldName(object)} is not a list of routes`);
   const classifyUpstream = createUpstreamClassifier(object, serviceNames);
-  return parseRouteRules(listRoutesAndMatches(object, serviceNames), ({ routeOrMatch, text, at, signature }, index) => {
-    const backends = parseSplitsOrAction(routeOrMatch, at, classifyUpstream);
-    if (backends === null) return `${text} has no action and no splits with integer weights`;
-    return { index, text, signature, backends, form: Array.isArray(routeOrMatch.splits) ? SPLITS_FORM : ACTION_FORM };
-  });
+  return parseRouteRules(
+    listVirtualServerRoutesAndMatches(object, serviceNames),
+    ({ routeOrMatch, text, at, signature }, index) => {
+      const backends = parseSplitsOrAction(routeOrMatch, at, classifyUpstream);
+      if (backends === null) return `${text} has no action and no splits with integer weights`;
+      return { index, text, signature, backends, form: Array.isArray(routeOrMatch.splits) ? SPLITS_FORM : ACTION_FORM };
+    },
+  );
 };
 
 const insertCanarySplit: RouteAdapter['insert'] = (rule, stable, weights) => {

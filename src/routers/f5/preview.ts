@@ -46,7 +46,7 @@ export const isPreviewMatch = (match: VirtualServerMatch, previewUpstreamNames: 
  */
 const VALID_COOKIE_NAME = /^[_A-Za-z0-9]+$/;
 
-const describeUnsupportedCohort = ({ kind, name }: Cohort): string | null => {
+const describeUnsupportedHeaderOrCookieName = ({ kind, name }: Cohort): string | null => {
   if (kind === 'cookie')
     return VALID_COOKIE_NAME.test(name) ? null : 'the controller accepts only letters, digits and `_` in cookie names';
   // NGINX ignores headers with underscores by default:
@@ -54,7 +54,7 @@ const describeUnsupportedCohort = ({ kind, name }: Cohort): string | null => {
   return name.includes('_') ? 'NGINX ignores headers with `_` in their name' : null;
 };
 
-const toMatchCondition = ({ kind, name, value }: Cohort): VirtualServerCondition => ({ [kind]: name, value });
+const toVirtualServerCondition = ({ kind, name, value }: Cohort): VirtualServerCondition => ({ [kind]: name, value });
 
 /**
  * Copies the action that routes to stable, and points the copy at the preview upstream. Returns null if the route or
@@ -81,7 +81,7 @@ const buildPreviewMatchOperations = (
   cohort: Cohort,
 ): readonly PatchOperation[] => {
   const matches = route.matches ?? [];
-  const condition = toMatchCondition(cohort);
+  const condition = toVirtualServerCondition(cohort);
   const operations: PatchOperation[] = [];
 
   const defaultAction = buildPreviewAction(route, classifyUpstream);
@@ -100,7 +100,7 @@ const buildPreviewMatchOperations = (
   return operations;
 };
 
-const hasCohortCondition = (route: VirtualServerRouteEntry, { kind, name }: Cohort): boolean =>
+const matchesOnPreviewHeaderOrCookie = (route: VirtualServerRouteEntry, { kind, name }: Cohort): boolean =>
   (route.matches ?? [])
     .flatMap(({ conditions }) => conditions ?? [])
     .some((condition) => condition[kind]?.toLowerCase() === name.toLowerCase());
@@ -130,7 +130,7 @@ const readPreviewMatches = (
 };
 
 const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targetService, cohort) => {
-  const unsupportedReason = describeUnsupportedCohort(cohort);
+  const unsupportedReason = describeUnsupportedHeaderOrCookieName(cohort);
   if (unsupportedReason !== null) return problem(unsupportedReason);
   const serviceNames = toPreviewServiceNames(object, service, targetService);
   const [conflictingUpstream] = listPreviewUpstreamNames(object, serviceNames);
@@ -142,7 +142,7 @@ const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targ
     [route, ...(route.matches ?? [])].some(
       (routeOrMatch) => buildPreviewAction(routeOrMatch, classifyUpstream) !== null,
     );
-  if (routes.some((route) => routesToStable(route) && hasCohortCondition(route, cohort)))
+  if (routes.some((route) => routesToStable(route) && matchesOnPreviewHeaderOrCookie(route, cohort)))
     return problem(`its matches already use the ${cohort.kind} ${cohort.name}`);
   const matchOperations = routes.flatMap((route, index) =>
     buildPreviewMatchOperations(route, buildRoutePointer(object, index), classifyUpstream, cohort),

@@ -41,7 +41,7 @@ interface ConvertedRule {
 const isSingleActionRoute = ({ action, matches, splits }: VirtualServerRouteEntry): boolean =>
   action !== undefined && splits === undefined && (matches ?? []).length === 0;
 
-const listRulesConvertedToSplits = ({ object, rules }: WeightedRoute): readonly ConvertedRule[] => {
+const listRoutesToRewriteAsSplits = ({ object, rules }: WeightedRoute): readonly ConvertedRule[] => {
   const convertedRules: ConvertedRule[] = [];
   for (const [routeIndex, entry] of listVirtualServerRoutes(object).entries()) {
     if (entry.path === undefined || !isSingleActionRoute(entry)) continue;
@@ -277,8 +277,8 @@ const checkUnquotedRegexPath = (route: WeightedRoute, { rule, path }: ConvertedR
 };
 
 /** Checks how rewriting an `action` as `splits` would affect stable's traffic. */
-export const checkSideEffectsOfSplits = (route: WeightedRoute): readonly Finding[] => {
-  const convertedRules = listRulesConvertedToSplits(route);
+export const checkNginxSplitsSideEffects = (route: WeightedRoute): readonly Finding[] => {
+  const convertedRules = listRoutesToRewriteAsSplits(route);
   return convertedRules.flatMap((convertedRule) => [
     ...checkUnquotedRegexPath(route, convertedRule),
     ...checkRewritePathWithSplits(route, convertedRule),

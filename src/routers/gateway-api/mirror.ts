@@ -12,7 +12,7 @@ import {
   listParentStatuses,
 } from './resources.ts';
 
-const readMirroredRule = (
+const readRuleMirrorFilter = (
   { filters = [] }: HttpRouteRule,
   index: number,
   stable: HttpBackendRef,
@@ -63,7 +63,7 @@ export const gatewayMirrorAdapter: MirrorAdapter = {
     const mirroredRules: MirroredRule[] = [];
     for (const [index, rule] of listGatewayRouteRules(object).entries()) {
       const [stable] = listActiveBackendRefs(rule, service);
-      if (stable !== undefined) mirroredRules.push(readMirroredRule(rule, index, stable, canaryService));
+      if (stable !== undefined) mirroredRules.push(readRuleMirrorFilter(rule, index, stable, canaryService));
     }
     return mirroredRules;
   },

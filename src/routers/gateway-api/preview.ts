@@ -1,7 +1,7 @@
 // Implements previews for HTTPRoutes and GRPCRoutes.
 import { getApiGroup } from '../../kube/objects/objects.ts';
-import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
-import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import { buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
+import { buildCookieHeaderRegex } from '../../model/cohort-text.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import { ok, problem } from '../../util/units.ts';
 import {
@@ -25,10 +25,10 @@ import { verifyGatewayRouteStatus } from './status.ts';
 const PREVIEW_KINDS = ['HTTPRoute', 'GRPCRoute'];
 const PREVIEW_API_GROUPS = ['gateway.networking.k8s.io', 'policy.linkerd.io'];
 
-const buildCohortHeaderMatch = (cohort: Cohort): HttpHeaderMatch =>
+const buildPreviewHeaderMatch = (cohort: Cohort): HttpHeaderMatch =>
   cohort.kind === 'header'
     ? { type: 'Exact', name: cohort.name, value: cohort.value }
-    : { type: 'RegularExpression', name: 'Cookie', value: buildCohortCookiePattern(cohort) };
+    : { type: 'RegularExpression', name: 'Cookie', value: buildCookieHeaderRegex(cohort) };
 
 /**
  * Returns true if the rule already matches on this header. The Gateway API uses only the first match for each header
@@ -61,7 +61,7 @@ const buildPreviewRule = (rule: HttpRouteRule, service: string, condition: HttpH
 export const gatewayPreviewAdapter: PreviewRouteAdapter = {
   handlesKind: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(getApiGroup(route)),
   copy: (object, service, cohort) => {
-    const condition = buildCohortHeaderMatch(cohort);
+    const condition = buildPreviewHeaderMatch(cohort);
     const allRules = listGatewayRouteRules(object);
     const stableRules = allRules.filter((rule) => listActiveBackendRefs(rule, service).length > 0);
     if (stableRules.length === 0) return problem(`no rule routes to Service ${service}`);
@@ -77,7 +77,7 @@ export const gatewayPreviewAdapter: PreviewRouteAdapter = {
       ...getGatewayRouteSpec(object),
       rules: stableRules.map((rule) => buildPreviewRule(rule, service, condition)),
     });
-    return ok({ labels: buildLabelsForCopy(object), fields: { spec } });
+    return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec } });
   },
   address: (object, service) => {
     const host = getGatewayRouteSpec(object).hostnames?.[0];

@@ -67,7 +67,11 @@ const isConditionForCurrentGeneration = ({ observedGeneration = 0 }: RouteCondit
  * Checks one controller's status for one parent of a Gateway API route. Returns null if the status confirms that the
  * current generation is on its way to the proxies.
  */
-const verifyParentStatus = (route: WeightedRoute, parent: string, status: RouteParentStatus): Verification | null => {
+const verifyRouteParentStatus = (
+  route: WeightedRoute,
+  parent: string,
+  status: RouteParentStatus,
+): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
   const routeName = formatObjectRef(route.ref);
   const waitForParentTo = (action: string) => ({ kind: 'pending', waitingFor: `${parent} to ${action}` }) as const;
@@ -129,7 +133,7 @@ export const verifyGatewayRouteStatus = (route: WeightedRoute): Verification | n
         waitingFor: `${text} to report a status for ${formatObjectRef(route.ref)}`,
       });
     for (const status of statuses) {
-      const verification = verifyParentStatus(route, text, status);
+      const verification = verifyRouteParentStatus(route, text, status);
       if (verification !== null) verifications.push(verification);
     }
   }
@@ -140,7 +144,7 @@ export const verifyGatewayRouteStatus = (route: WeightedRoute): Verification | n
  * Explains why a parent, such as a Gateway, does not serve the whole route. The text is a clause that follows the
  * parent's name. Returns null if the parent serves the route.
  */
-const describeParentRejection = (
+const describeGatewayRouteRejection = (
   routeName: string,
   status: RouteParentStatus,
   isRolloutStarted: boolean,
@@ -178,7 +182,7 @@ export const checkParentsAcceptRoute = (route: WeightedRoute, isRolloutStarted: 
         ),
       );
     for (const status of statuses) {
-      const rejection = describeParentRejection(routeName, status, isRolloutStarted);
+      const rejection = describeGatewayRouteRejection(routeName, status, isRolloutStarted);
       if (rejection !== null) findings.push(buildNotAcceptedFinding(`${text} ${rejection}`));
     }
   }

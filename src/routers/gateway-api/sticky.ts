@@ -3,7 +3,7 @@
 // (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
 import type { Finding } from '../../findings/finding.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
@@ -127,7 +127,7 @@ const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources) => {
   // `sticky` cannot be combined with `preview`. The session cookie's rule and the preview's rule each have one more
   // header match than the user's rule. The Gateway API gives such a tie to the older route, so testers with stable's
   // cookie would not reach the preview.
-  if (target.preview !== undefined && !hasMatchCohort(target)) {
+  if (target.preview !== undefined && !routesUsersByHeaderOrCookie(target)) {
     const reason = "testers who have stable's cookie would not reach the preview";
     findings.push(buildStickyUnsupportedFinding(route, reason, 'Remove `preview` or `sticky`.'));
   }

@@ -86,7 +86,7 @@ const listActionUpstreamNames = (action: GlooRouteAction | undefined): readonly 
  * Describes the Gloo routes that may reach stable indirectly, through a delegated RouteTable, an UpstreamGroup or an
  * Upstream. The rollout cannot split their traffic by patching this object.
  */
-const describeIndirectRoutes = ({ object }: WeightedRoute): readonly string[] =>
+const describeIndirectGlooDestinations = ({ object }: WeightedRoute): readonly string[] =>
   listGlooRoutes(object).flatMap(({ delegateAction, routeAction }, index) => {
     const text = `${locateGlooRouteList(object).text}[${index}]`;
     if (isRecord(delegateAction)) return [`${text} delegates to another RouteTable`];
@@ -96,10 +96,10 @@ const describeIndirectRoutes = ({ object }: WeightedRoute): readonly string[] =>
     );
   });
 
-const checkIndirectRoutes = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
+const checkIndirectGlooDestinations = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
   if (route.rules.some(hasStableBackend)) return [];
   const advice = `Set \`route\` to the RouteTable that routes directly to Service ${service}. UpstreamGroups and static Upstreams are not supported; use \`kube\` destinations.`;
-  return describeIndirectRoutes(route)
+  return describeIndirectGlooDestinations(route)
     .slice(0, 3)
     .map((text) => createRouteFinding('gloo-indirect-destination', route, `: ${text}`, advice));
 };
@@ -120,7 +120,7 @@ const checkUpstreamNameLength = (route: WeightedRoute, serviceNames: ServiceName
 };
 
 /** Checks the `lbHash` and `subset` settings, which do not work as expected once the canary is a second destination. */
-const checkAffinityAndSubsets = (route: WeightedRoute): readonly Finding[] => {
+const checkGlooAffinityAndSubsets = (route: WeightedRoute): readonly Finding[] => {
   const glooRoutes = listGlooRoutes(route.object);
   const findings: Finding[] = [];
   for (const rule of route.rules.filter(hasStableBackend)) {
@@ -153,7 +153,7 @@ export const checkGlooRoute: NonNullable<RouteAdapter['check']> = (route, servic
     endOfLifeFinding,
     ...statusFindings,
     ...checkUpstreamNameLength(route, serviceNames),
-    ...checkAffinityAndSubsets(route),
-    ...checkIndirectRoutes(route, serviceNames),
+    ...checkGlooAffinityAndSubsets(route),
+    ...checkIndirectGlooDestinations(route, serviceNames),
   ];
 };

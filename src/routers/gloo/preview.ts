@@ -1,5 +1,5 @@
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
-import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import { buildCookieHeaderRegex } from '../../model/cohort-text.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import { asRecord } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
@@ -30,10 +30,10 @@ export const isGlooPreviewRoute = ({ name }: GlooRoute): boolean => name?.starts
 /** The JSON Pointer to the only destination of a preview route. */
 const PREVIEW_DESTINATION_POINTER = `/routeAction/multi/destinations/0${DESTINATION_FIELD_POINTER}`;
 
-const buildCohortHeaderMatcher = (cohort: Cohort): GlooHeaderMatcher =>
+const buildPreviewHeaderMatcher = (cohort: Cohort): GlooHeaderMatcher =>
   cohort.kind === 'header'
     ? { name: cohort.name, value: cohort.value }
-    : { name: 'Cookie', value: buildCohortCookiePattern(cohort), regex: true };
+    : { name: 'Cookie', value: buildCookieHeaderRegex(cohort), regex: true };
 
 interface PreviewServices {
   readonly namespace: string;
@@ -97,7 +97,7 @@ const buildPreviewRoute = (
     name: `${PREVIEW_ROUTE_PREFIX}${services.service}`,
     matchers: matchers.map((matcher) => ({
       ...matcher,
-      headers: [...(matcher.headers ?? []), buildCohortHeaderMatcher(cohort)],
+      headers: [...(matcher.headers ?? []), buildPreviewHeaderMatcher(cohort)],
     })),
     routeAction: { multi: { destinations: [{ ...entry, destination, weight: 1 }] } },
   });
@@ -117,7 +117,7 @@ const insertPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
   }
   if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
 
-  const header = buildCohortHeaderMatcher(cohort);
+  const header = buildPreviewHeaderMatcher(cohort);
   if (stableRoutes.some(({ route }) => hasHeaderMatcher(route, header)))
     return problem(`its rules already match on the header ${header.name}`);
   const previewDestinations = stableRoutes.map(({ entry }) => asRecord(pointDestinationAtPreview(entry, services)));

@@ -62,7 +62,7 @@ export const verifyIstiodAnalysis = (route: WeightedRoute): Verification | null 
 
 const truncateForMessage = (text: string): string => truncateQuotedText(text, 100);
 
-const getRuleFields = (route: WeightedRoute, rule: RouteRule): VirtualServiceRule => {
+const getVirtualServiceRuleFields = (route: WeightedRoute, rule: RouteRule): VirtualServiceRule => {
   const section = RULE_SECTIONS.find((name) => name === rule.section) ?? 'http';
   return listVirtualServiceRules(route.object, section)[rule.index] ?? {};
 };
@@ -84,7 +84,7 @@ const findOtherDeploymentSubset = (
 const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const findings: Finding[] = [];
   for (const rule of route.rules) {
-    const { delegate } = getRuleFields(route, rule);
+    const { delegate } = getVirtualServiceRuleFields(route, rule);
     if (delegate === undefined) continue;
     const name = truncateForMessage(delegate.name ?? '?');
     const namespace = truncateForMessage(delegate.namespace || route.ref.namespace);
@@ -201,7 +201,7 @@ const checkExistingMirrors = (
   rule: RouteRule,
   serviceNames: ServiceNames,
 ): readonly Finding[] => {
-  const roles = listMirrorDestinations(getRuleFields(route, rule)).map(({ host }) =>
+  const roles = listMirrorDestinations(getVirtualServiceRuleFields(route, rule)).map(({ host }) =>
     classifyDestinationHost(host, route.ref.namespace, serviceNames),
   );
   const findings: Finding[] = [];
@@ -251,7 +251,7 @@ const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule): re
 
 const collectRouteRuleWarnings = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
   const findings = [...checkPartiallyQualifiedHosts(route, rule)];
-  if (getRuleFields(route, rule).fault !== undefined)
+  if (getVirtualServiceRuleFields(route, rule).fault !== undefined)
     findings.push(
       createRouteFinding(
         'istio-fault-injection',

@@ -79,7 +79,7 @@ interface ClassifiedDestination {
   readonly weight: number;
 }
 
-const classifyDestinations = (
+const classifyDestinationsAsStableOrCanary = (
   entries: readonly RouteDestination[],
   namespace: string,
   serviceNames: ServiceNames,
@@ -104,7 +104,7 @@ export const findStableSubsets = (
   namespace: string,
   serviceNames: ServiceNames,
 ): ReadonlySet<string | null> => {
-  const destinations = classifyDestinations(entries, namespace, serviceNames).filter(
+  const destinations = classifyDestinationsAsStableOrCanary(entries, namespace, serviceNames).filter(
     ({ role, subset }) => role !== 'stable' || !isOtherDeploymentSubset(subset, serviceNames),
   );
   const stableDestinations = destinations.filter(({ role }) => role === 'stable');

@@ -6,7 +6,7 @@ import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 import { listStableHttpRules, type StableHttpRule } from './destinations.ts';
 import { isIstioPreviewRule } from './preview.ts';
 
-const readMirroredRule = ({ rule, index, stable }: StableHttpRule, canaryService: string): MirroredRule => {
+const readHttpRuleMirror = ({ rule, index, stable }: StableHttpRule, canaryService: string): MirroredRule => {
   const { mirrors = [] } = rule;
   const { subset: _subset, ...destination } = stable.destination ?? {};
   const host = replaceServiceInHost(destination.host ?? '', canaryService);
@@ -52,5 +52,5 @@ export const istioMirrorAdapter: MirrorAdapter = {
   listRules: (object, service, canaryService) =>
     listStableHttpRules(object, service)
       .filter(({ rule }) => !isIstioPreviewRule(rule))
-      .map((stableRule) => readMirroredRule(stableRule, canaryService)),
+      .map((stableRule) => readHttpRuleMirror(stableRule, canaryService)),
 };

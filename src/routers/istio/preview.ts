@@ -1,7 +1,7 @@
 // Implements previews for VirtualServices, with rules that are inserted into `spec.http`.
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
 import { replaceServiceInHost } from '../../kube/objects/service-host.ts';
-import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import { buildCookieHeaderRegex } from '../../model/cohort-text.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { PreviewRule, PreviewRulesAdapter } from '../base/preview/adapter.ts';
@@ -27,10 +27,10 @@ export const isIstioPreviewRule = ({ name }: VirtualServiceRule): boolean =>
  * Istio requires header names in lower case:
  * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPMatchRequest
  */
-const buildCohortHeaderMatch = (cohort: Cohort): readonly [name: string, match: StringMatch] =>
+const buildIstioPreviewHeaderMatch = (cohort: Cohort): readonly [name: string, match: StringMatch] =>
   cohort.kind === 'header'
     ? [cohort.name.toLowerCase(), { exact: cohort.value }]
-    : ['cookie', { regex: buildCohortCookiePattern(cohort) }];
+    : ['cookie', { regex: buildCookieHeaderRegex(cohort) }];
 
 const buildPreviewRule = (
   { rule, stable }: StableHttpRule,
@@ -50,7 +50,7 @@ const buildPreviewRule = (
     ...ruleFields,
     ...(keptMirrors.length === 0 ? {} : { mirrors: keptMirrors }),
     name: `${PREVIEW_RULE_PREFIX}${service}`,
-    match: addHeaderCondition(rule, ...buildCohortHeaderMatch(cohort)),
+    match: addHeaderCondition(rule, ...buildIstioPreviewHeaderMatch(cohort)),
     route: [{ ...entryFields, destination: { ...destinationFields, host } }],
   };
 };
@@ -67,7 +67,7 @@ const hasHeaderMatch = ({ match = [] }: VirtualServiceRule, name: string): boole
 /** Istio uses the first rule that matches, so each preview rule is inserted ahead of the rule that it copies. */
 export const istioPreviewAdapter: PreviewRulesAdapter = {
   open: (object, service, previewService, cohort) => {
-    const [header] = buildCohortHeaderMatch(cohort);
+    const [header] = buildIstioPreviewHeaderMatch(cohort);
     const stableRules = listStableHttpRules(object, service).filter(({ rule }) => !isIstioPreviewRule(rule));
     if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
     if (stableRules.some(({ rule }) => hasHeaderMatch(rule, header)))

@@ -23,7 +23,7 @@ import {
   toHostAndPathKey,
   truncateIngressText,
 } from './ingress.ts';
-import { checkCanarySideEffects } from './side-effects.ts';
+import { checkCanaryIngressSideEffects } from './side-effects.ts';
 import { isServedByIngressNginx } from './version.ts';
 
 /** Warns that ingress-nginx has been retired: https://kubernetes.io/blog/2025/11/11/ingress-nginx-retirement/ */
@@ -70,7 +70,7 @@ const checkIngressClass = ({ ref, object }: UserRoute): readonly Finding[] => {
  * Lists the paths to the Service in all non-canary Ingresses of the namespace, because the canary weight applies to all
  * of them.
  */
-const listPathsAffectedBySplit = (
+const listIngressPathsAffectedByCanary = (
   { object, siblings }: UserRoute,
   { service }: TargetWithServices,
 ): readonly NginxIngressPath[] =>
@@ -79,7 +79,7 @@ const listPathsAffectedBySplit = (
   );
 
 const checkExistingCanaryIngresses = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
-  const stablePathKeys = new Set(listPathsAffectedBySplit(userRoute, target).map(toHostAndPathKey));
+  const stablePathKeys = new Set(listIngressPathsAffectedByCanary(userRoute, target).map(toHostAndPathKey));
   const findings: Finding[] = [];
   for (const otherIngress of userRoute.siblings.filter(isNginxCanaryIngress)) {
     const conflictingPath = listNginxIngressPaths(otherIngress).find((path) =>
@@ -166,7 +166,7 @@ export const checkNginxIngress: SiblingRouteAdapter['check'] = (userRoute, targe
     ...checkIngressClass(userRoute),
     ...checkExistingCanaryIngresses(userRoute, target),
     ...checkCanaryServiceInUse(userRoute, target),
-    ...checkCanarySideEffects(userRoute, target),
+    ...checkCanaryIngressSideEffects(userRoute, target),
     buildEndOfLifeFinding(userRoute),
   ];
 };

@@ -29,7 +29,7 @@ export const getIngressClassFieldsForCopy = (
  * class to a new Ingress without one, but leaves existing Ingresses unchanged.
  * https://kubernetes.io/docs/concepts/services-networking/ingress/#default-ingress-class
  */
-export const listSharedIngressClassFields = (object: KubeObject): readonly SharedRouteField[] => {
+export const listClassFieldsForCanaryIngress = (object: KubeObject): readonly SharedRouteField[] => {
   const name = getIngressSpec(object).ingressClassName ?? null;
   const annotation = getIngressClassFieldsForCopy(object).annotations[INGRESS_CLASS_ANNOTATION] ?? null;
   return [
@@ -106,7 +106,10 @@ export const listIngressServiceNames = (object: KubeObject): readonly string[] =
 export const listIngressPathsToService = (object: KubeObject, service: string): readonly NginxIngressPath[] =>
   listNginxIngressPaths(object).filter((path) => path.service === service);
 
-export const findIngressLocations = (object: KubeObject, service: string): Result<readonly RouteLocation[], string> => {
+export const listStableIngressPathSignatures = (
+  object: KubeObject,
+  service: string,
+): Result<readonly RouteLocation[], string> => {
   const rules = parseIngressRules(object);
   if (!rules.ok) return rules;
   return ok(

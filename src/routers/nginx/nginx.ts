@@ -8,7 +8,7 @@ import {
   readNginxAnnotation,
 } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import { buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
 import type { StableRequirement } from '../../model/traffic.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
@@ -26,12 +26,12 @@ import {
 } from './controller.ts';
 import {
   copyIngressRulesForService,
-  findIngressLocations,
   getDefaultBackendService,
   getIngressClassFieldsForCopy,
+  listClassFieldsForCanaryIngress,
   listIngressPathsToService,
   listIngressServiceNames,
-  listSharedIngressClassFields,
+  listStableIngressPathSignatures,
   truncateIngressText,
 } from './ingress.ts';
 import { findNginxGranularityLimit, isServedByTraefik, listIngressClassRefs } from './version.ts';
@@ -173,14 +173,14 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
   nameLimit: 253,
   handlesObject: isNginxCompatibleIngress,
   readsSiblings: true,
-  findLocations: (object, _namespace, service) => findIngressLocations(object, service),
+  findLocations: (object, _namespace, service) => listStableIngressPathSignatures(object, service),
   listBackends: listIngressServiceNames,
   routesToService: (object, { name }) => {
     if (isIdleCanaryIngress(object)) return false;
     return getDefaultBackendService(object) === name ? true : null;
   },
   copy: (object, { service, canaryService }) => ({
-    labels: buildLabelsForCopy(object),
+    labels: buildLabelsForCanaryObject(object),
     annotations: buildCanaryIngressAnnotations(object),
     fields: {
       spec: {
@@ -190,7 +190,7 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
       },
     },
   }),
-  sharedFields: listSharedIngressClassFields,
+  sharedFields: listClassFieldsForCanaryIngress,
   weightAt: toNginxAnnotationPointer('canary-weight'),
   zeroWeight: '0',
   write: buildCanaryWeightFields,

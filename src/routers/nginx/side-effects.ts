@@ -43,7 +43,7 @@ const hasIngressPrecedence = (ingress: KubeObject, otherIngress: KubeObject): bo
   return createdAt === otherCreatedAt ? ingress.metadata.name > otherIngress.metadata.name : createdAt < otherCreatedAt;
 };
 
-const formatAnnotationOwnerClause = ({ object }: UserRoute, ingress: KubeObject): string =>
+const describeIngressWithAnnotation = ({ object }: UserRoute, ingress: KubeObject): string =>
   ingress === object ? '' : ` of Ingress ${ingress.metadata.name}, which also routes to the Service,`;
 
 /**
@@ -87,7 +87,7 @@ const checkUpstreamHashing = (userRoute: UserRoute, ingresses: readonly KubeObje
       createRouteFinding(
         'route-pod-affinity',
         userRoute,
-        `: the annotation upstream-hash-by${formatAnnotationOwnerClause(userRoute, oldestIngress)} pins a client to a stable pod, but some of each client's requests will go to the canary`,
+        `: the annotation upstream-hash-by${describeIngressWithAnnotation(userRoute, oldestIngress)} pins a client to a stable pod, but some of each client's requests will go to the canary`,
         'If pods hold session state, set `nginx.ingress.kubernetes.io/affinity: cookie` before the rollout.',
       ),
     ];
@@ -95,7 +95,7 @@ const checkUpstreamHashing = (userRoute: UserRoute, ingresses: readonly KubeObje
     createRouteFinding(
       'nginx-hash-by-subset',
       userRoute,
-      `: the annotation upstream-hash-by-subset${formatAnnotationOwnerClause(userRoute, oldestIngress)} makes nginx ignore the canary until its next reload`,
+      `: the annotation upstream-hash-by-subset${describeIngressWithAnnotation(userRoute, oldestIngress)} makes nginx ignore the canary until its next reload`,
       'Remove it for the rollout. With only upstream-hash-by, weights take effect immediately.',
       { allow: 'hash-by-subset' },
     ),
@@ -115,7 +115,7 @@ const checkCustomErrorPages = (userRoute: UserRoute, ingresses: readonly KubeObj
     createRouteFinding(
       'nginx-error-pages',
       userRoute,
-      `: the annotation default-backend${formatAnnotationOwnerClause(userRoute, errorPageIngress)} serves error pages, and those requests are split too. The canary would answer its share with its page for /`,
+      `: the annotation default-backend${describeIngressWithAnnotation(userRoute, errorPageIngress)} serves error pages, and those requests are split too. The canary would answer its share with its page for /`,
       "Remove the annotation default-backend for the rollout. The controller's default backend then serves error pages.",
     ),
   ];
@@ -185,7 +185,7 @@ const checkOlderIngressConflicts = (userRoute: UserRoute, { service }: TargetWit
  * Checks for side effects of a canary Ingress on stable's traffic, and for settings that would keep the canary from
  * getting its share.
  */
-export const checkCanarySideEffects = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
+export const checkCanaryIngressSideEffects = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
   const ingresses = listIngressesForService(userRoute, target);
   return [
     ...checkOlderIngressConflicts(userRoute, target),

@@ -53,7 +53,7 @@ const supportsCanaryWeightTotal = (version: string): boolean => {
  * Identifies an Ingress's controller by the field manager of `status.loadBalancer`. A controller writes that field
  * under the name of its executable.
  */
-const createServedByPredicate =
+const createIngressControllerPredicate =
   (managerName: string) =>
   (ingress: KubeObject): boolean => {
     const writers = listFieldManagers(ingress).filter(({ owns }) => owns(['f:status', 'f:loadBalancer']));
@@ -64,10 +64,10 @@ const createServedByPredicate =
  * Traefik supports `canary-weight-total` in every version that supports canary Ingresses (3.7:
  * pkg/provider/kubernetes/ingress-nginx/build.go).
  */
-export const isServedByTraefik = createServedByPredicate('traefik');
+export const isServedByTraefik = createIngressControllerPredicate('traefik');
 
 /** The field manager of ingress-nginx is the name of its executable (kubernetes/ingress-nginx, rootfs/Dockerfile). */
-export const isServedByIngressNginx = createServedByPredicate('nginx-ingress-controller');
+export const isServedByIngressNginx = createIngressControllerPredicate('nginx-ingress-controller');
 
 const WHOLE_PERCENT_ADVICE =
   'use whole percentages, or set `allow: canary-weight-total` if the controller is Traefik or ingress-nginx 1.7.0 or newer';

@@ -1,11 +1,11 @@
 import type { IngressRule } from '../../kube/objects/built-in.ts';
-import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
 import { ok, problem } from '../../util/units.ts';
 import { getIngressSpec, listIngressPaths } from '../base/ingress.ts';
 import { formatPublicAddress, type PreviewRouteAdapter } from '../base/preview/adapter.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 import { BACKEND_WEIGHTS_ANNOTATION, groupIngressBackendsByPath } from './ingress.ts';
-import { buildPreviewPredicates, hasCohortHeaderPredicate } from './predicates.ts';
+import { buildPreviewPredicates, hasPredicateOnPreviewHeader } from './predicates.ts';
 import {
   SKIPPER_PREDICATE_ANNOTATION,
   SKIPPER_ROUTES_ANNOTATION,
@@ -34,13 +34,13 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
     const ingressPredicates = object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '';
     const maxBackends = Math.max(0, ...groups.map(({ entries }) => entries.length));
     if (groups.length === 0) return problem(`no path routes to Service ${service}`);
-    if (hasCohortHeaderPredicate(ingressPredicates, cohort))
+    if (hasPredicateOnPreviewHeader(ingressPredicates, cohort))
       return problem(`annotation ${SKIPPER_PREDICATE_ANNOTATION} already matches on the header ${cohort.name}`);
     if (wouldOutrankAnnotationRoute(object, maxBackends + 1))
       return problem(
         `a route in annotation ${SKIPPER_ROUTES_ANNOTATION} would lose requests that match both routes. Add \`Weight(${maxBackends + 1})\` to it`,
       );
-    const annotations = Object.entries(buildAnnotationsForCopy(object)).filter(
+    const annotations = Object.entries(buildAnnotationsForCanaryObject(object)).filter(
       ([key]) =>
         ![BACKEND_WEIGHTS_ANNOTATION, SKIPPER_ROUTES_ANNOTATION].includes(key) && !CERT_MANAGER_ANNOTATIONS.test(key),
     );
@@ -53,7 +53,7 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
       .filter((predicate) => predicate !== '')
       .join(' && ');
     return ok({
-      labels: buildLabelsForCopy(object),
+      labels: buildLabelsForCanaryObject(object),
       annotations: { ...Object.fromEntries(annotations), [SKIPPER_PREDICATE_ANNOTATION]: predicates },
       fields: { spec: cloneJsonWithChanges({ ...spec, rules }) },
     });

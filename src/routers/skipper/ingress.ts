@@ -193,7 +193,7 @@ const buildWeightedBackend = (service: string, role: BackendRole, weights: Servi
  * Lists the stable and canary backends of a Skipper Ingress path. It also lists every other Service that shares a path
  * with them, directly or transitively, because their weights are linked.
  */
-const listPathGroupBackends = (
+const listIngressPathBackends = (
   group: PathGroup,
   sharingServices: ReadonlySet<string>,
   weights: ServiceWeights,
@@ -245,13 +245,13 @@ const parseSkipperIngressRules = (
       index,
       text: group.text,
       signature: group.signature,
-      backends: listPathGroupBackends(group, sharingServices, weights.value, serviceNames),
+      backends: listIngressPathBackends(group, sharingServices, weights.value, serviceNames),
       form: { text },
     })),
   );
 };
 
-const removePathAndWeight = ({ at, weightAt }: Backend): readonly PatchOperation[] => [
+const removeIngressPathAndWeight = ({ at, weightAt }: Backend): readonly PatchOperation[] => [
   buildRemoveOperation(at),
   buildRemoveOperation(weightAt),
 ];
@@ -355,7 +355,7 @@ export const skipperIngressAdapter: RouteAdapter = {
       buildAddOperation(buildServiceWeightPointer(canaryService), canary),
     ];
   },
-  remove: (_rule, backend) => removePathAndWeight(backend),
+  remove: (_rule, backend) => removeIngressPathAndWeight(backend),
   restoreForm: restoreWeightsAnnotation,
   rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/backend/service/name`, service)]),
   undefine: ({ object }, { canaryService }) => {

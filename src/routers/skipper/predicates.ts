@@ -26,7 +26,7 @@ export const stripEskipStringLiterals = (eskip: string): string =>
 /**
  * Counts the predicates by which Skipper ranks routes with the same path (routing/datasource.go, processPredicates).
  */
-export const countPredicates = (predicates: string): number =>
+export const countSkipperPredicates = (predicates: string): number =>
   [...stripEskipStringLiterals(predicates).matchAll(/([A-Za-z]\w*)\s*\(([^()]*)\)/g)]
     .filter(([, name = '']) => !UNCOUNTED_PREDICATES.includes(name))
     .reduce((sum, [, name, value]) => sum + (name === 'Weight' ? Number(value) || 0 : 1), 0);
@@ -51,7 +51,7 @@ export const buildPreviewPredicates = ({ kind, name, value }: Cohort, backendCou
  * Skipper keeps only one `Header()` value for each header name, so the preview's predicate would replace the route's
  * own (eskip, Canonical).
  */
-export const hasCohortHeaderPredicate = (predicates: string, { kind, name }: Cohort): boolean =>
+export const hasPredicateOnPreviewHeader = (predicates: string, { kind, name }: Cohort): boolean =>
   kind === 'header' && new RegExp(`Header\\s*\\(\\s*["\`]${name}["\`]`, 'i').test(predicates);
 
 /**

@@ -15,10 +15,10 @@ import {
   toPreviewServiceNames,
 } from '../base/preview/adapter.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
-import { buildPreviewPredicates, hasCohortHeaderPredicate } from './predicates.ts';
+import { buildPreviewPredicates, hasPredicateOnPreviewHeader } from './predicates.ts';
 import {
   type BackendDefinition,
-  classifyBackendDefinitions,
+  classifyRouteGroupBackends,
   isRouteGroupPreviewRoute,
   listPreviewBackendNames,
   toPreviewBackendName,
@@ -48,8 +48,8 @@ interface ResolvedRoute {
   readonly backendCount: number;
 }
 
-const listStableDefinitions = (object: KubeObject, service: string): readonly BackendDefinition[] =>
-  classifyBackendDefinitions(object, toPreviewServiceNames(object, service, '')).filter(
+const listStableBackendDefinitions = (object: KubeObject, service: string): readonly BackendDefinition[] =>
+  classifyRouteGroupBackends(object, toPreviewServiceNames(object, service, '')).filter(
     ({ role }) => role === 'stable',
   );
 
@@ -58,7 +58,7 @@ const listStableDefinitions = (object: KubeObject, service: string): readonly Ba
  * traffic evenly.
  */
 const resolveStableBackendPerRoute = (object: KubeObject, service: string): readonly ResolvedRoute[] => {
-  const stableNames = new Set(listStableDefinitions(object, service).map(({ name }) => name));
+  const stableNames = new Set(listStableBackendDefinitions(object, service).map(({ name }) => name));
   const writtenRoutes = listRouteGroupRoutes(object);
   const routes: readonly RouteGroupRoute[] = writtenRoutes.length === 0 ? [CATCH_ALL_ROUTE] : writtenRoutes;
   return routes.map((route, index) => {
@@ -130,7 +130,7 @@ const appendPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
   const stableRoutes = resolvedRoutes.filter(({ stableBackend }) => stableBackend !== null);
   if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
   const predicates = stableRoutes.flatMap(({ route }) => route.predicates ?? []);
-  if (predicates.some((predicate) => hasCohortHeaderPredicate(predicate, cohort)))
+  if (predicates.some((predicate) => hasPredicateOnPreviewHeader(predicate, cohort)))
     return problem(`its rules already match on the header ${cohort.name}`);
   for (const stableRoute of stableRoutes) {
     const outrankedRoute = findRouteOutrankedByPreview(resolvedRoutes, stableRoute);
@@ -142,7 +142,7 @@ const appendPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
 
   const usedNames = new Set(stableRoutes.map(({ stableBackend }) => stableBackend));
   const operations: PatchOperation[] = [];
-  for (const { name, fields } of listStableDefinitions(object, service)) {
+  for (const { name, fields } of listStableBackendDefinitions(object, service)) {
     if (!usedNames.has(name)) continue;
     const definition = cloneJsonWithChanges({
       ...fields,
@@ -195,6 +195,6 @@ export const routeGroupPreviewAdapter: PreviewRulesAdapter = {
   listRules: listPreviewRoutesAndBackends,
   listWrittenFields: (object, service) => [
     'spec.routes[]',
-    ...listStableDefinitions(object, service).map(({ name }) => `spec.backends[${toPreviewBackendName(name)}]`),
+    ...listStableBackendDefinitions(object, service).map(({ name }) => `spec.backends[${toPreviewBackendName(name)}]`),
   ],
 };

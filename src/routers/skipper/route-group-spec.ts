@@ -50,7 +50,10 @@ export const buildRouteBackendsPointer = (index: number): string => `/spec/route
  * Finds the parsed backend list that serves the RouteGroup route at this index: its own `backends`, or
  * `spec.defaultBackends`. Returns undefined if that list has no stable backend.
  */
-export const findStableRuleForRoute = ({ object, rules }: WeightedRoute, index: number): RouteRule | undefined => {
+export const findStableBackendListForRoute = (
+  { object, rules }: WeightedRoute,
+  index: number,
+): RouteRule | undefined => {
   const route = listRouteGroupRoutes(object)[index] ?? {};
   const listPointer = usesDefaultBackends(route) ? DEFAULT_BACKENDS_POINTER : buildRouteBackendsPointer(index);
   return rules.find(({ backends }) =>

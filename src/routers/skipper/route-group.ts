@@ -25,7 +25,7 @@ import { buildInsertFirstOperation, CONSISTENT_HASH, hasTrafficPredicate } from 
 import {
   buildRouteBackendsPointer,
   DEFAULT_BACKENDS_POINTER,
-  findStableRuleForRoute,
+  findStableBackendListForRoute,
   getRouteGroupSpec,
   listBackendDefinitions,
   listRouteGroupRoutes,
@@ -70,7 +70,7 @@ export interface BackendDefinition {
   readonly fields: RouteGroupBackend;
 }
 
-export const classifyBackendDefinitions = (
+export const classifyRouteGroupBackends = (
   object: KubeObject,
   serviceNames: ServiceNames,
 ): readonly BackendDefinition[] => {
@@ -122,7 +122,10 @@ interface LocatedBackendList {
 }
 
 /** Collects each list of backends in a RouteGroup. Preview routes are skipped. */
-const collectBackendLists = (object: KubeObject, previewNames: ReadonlySet<string>): readonly LocatedBackendList[] => {
+const collectRouteGroupBackendLists = (
+  object: KubeObject,
+  previewNames: ReadonlySet<string>,
+): readonly LocatedBackendList[] => {
   const { defaultBackends } = getRouteGroupSpec(object);
   const lists: LocatedBackendList[] = [];
   if (defaultBackends !== undefined) {
@@ -145,8 +148,8 @@ const parseRouteGroupRules = (object: KubeObject, serviceNames: ServiceNames): R
   if (!Array.isArray(definitions) || !definitions.every(isRecord))
     return problem('spec.backends is not a list of backends');
   if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
-  const describeEntry = createRouteGroupBackendParser(classifyBackendDefinitions(object, serviceNames));
-  const lists = collectBackendLists(object, listPreviewBackendNames(object, serviceNames));
+  const describeEntry = createRouteGroupBackendParser(classifyRouteGroupBackends(object, serviceNames));
+  const lists = collectRouteGroupBackendLists(object, listPreviewBackendNames(object, serviceNames));
   return parseRouteRules(lists, ({ text, at, list, conditions }, index) => {
     const backends = parseBackendList(list, at, describeEntry, BACKEND_LIST_FORMAT);
     if (backends === null) return `${text} is not a list of backends with integer weights`;
@@ -158,7 +161,7 @@ const addCanaryBackendDefinitions = (
   { object, rules: routeRules }: WeightedRoute,
   serviceNames: ServiceNames,
 ): readonly PatchOperation[] => {
-  const definitions = classifyBackendDefinitions(object, serviceNames);
+  const definitions = classifyRouteGroupBackends(object, serviceNames);
   const usedNames = new Set(routeRules.flatMap((rule) => listBackendsByRole(rule, 'stable').map(({ name }) => name)));
   return definitions
     .filter(({ name, role }) => role === 'stable' && usedNames.has(name))
@@ -175,7 +178,7 @@ const removeCanaryBackendDefinitions = (
   { object }: WeightedRoute,
   serviceNames: ServiceNames,
 ): readonly PatchOperation[] => {
-  const definitions = classifyBackendDefinitions(object, serviceNames).filter(({ role }) => role === 'canary');
+  const definitions = classifyRouteGroupBackends(object, serviceNames).filter(({ role }) => role === 'canary');
   return [
     ...definitions.flatMap(({ at, name }) => [
       buildTestOperation(`${at}/name`, name),
@@ -186,7 +189,7 @@ const removeCanaryBackendDefinitions = (
 };
 
 const checkCanaryBackendNameConflict = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
-  const definitions = classifyBackendDefinitions(route.object, serviceNames);
+  const definitions = classifyRouteGroupBackends(route.object, serviceNames);
   const conflictingDefinition = definitions.find(
     ({ name, role }) =>
       role === 'canary' ||
@@ -206,7 +209,7 @@ const checkCanaryBackendNameConflict = (route: WeightedRoute, serviceNames: Serv
 const checkTrafficPredicates = (route: WeightedRoute): readonly Finding[] => {
   const findings: Finding[] = [];
   for (const [index, { predicates }] of listRouteGroupRoutes(route.object).entries()) {
-    if (!predicates?.some(hasTrafficPredicate) || findStableRuleForRoute(route, index) === undefined) continue;
+    if (!predicates?.some(hasTrafficPredicate) || findStableBackendListForRoute(route, index) === undefined) continue;
     findings.push(
       createRouteFinding(
         'skipper-traffic-predicate',
@@ -220,7 +223,7 @@ const checkTrafficPredicates = (route: WeightedRoute): readonly Finding[] => {
 };
 
 const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
-  classifyBackendDefinitions(route.object, serviceNames)
+  classifyRouteGroupBackends(route.object, serviceNames)
     .filter(({ role, fields }) => role === 'stable' && fields.algorithm === CONSISTENT_HASH)
     .map(({ name }) => buildPodAffinityFinding(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`));
 

@@ -4,8 +4,8 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend } from '../base/weighted/rules.ts';
-import { countPredicates, stripEskipStringLiterals } from './predicates.ts';
-import { findStableRuleForRoute, listRouteGroupRoutes, type RouteGroupRoute } from './route-group-spec.ts';
+import { countSkipperPredicates, stripEskipStringLiterals } from './predicates.ts';
+import { findStableBackendListForRoute, listRouteGroupRoutes, type RouteGroupRoute } from './route-group-spec.ts';
 
 export const SKIPPER_ROUTES_ANNOTATION = 'zalando.org/skipper-routes';
 export const SKIPPER_PREDICATE_ANNOTATION = 'zalando.org/skipper-predicate';
@@ -62,7 +62,7 @@ export const parseRouteGroupRouteRank = (
   { path, pathSubtree, pathRegexp, methods = [], predicates = [] }: RouteGroupRoute,
   index: number,
 ): RankedRoute & { readonly path: string } => {
-  let predicateCount = predicates.reduce((sum, predicate) => sum + countPredicates(predicate), 0);
+  let predicateCount = predicates.reduce((sum, predicate) => sum + countSkipperPredicates(predicate), 0);
   if (methods.length > 0) predicateCount += 1;
   if (pathRegexp !== undefined) predicateCount += 1;
   return {
@@ -78,7 +78,7 @@ export const checkRouteGroupPriorities = (route: WeightedRoute): readonly Findin
   const rankedRoutes = listRouteGroupRoutes(route.object).map(parseRouteGroupRouteRank);
   const findings: Finding[] = [];
   for (const [index, stableRoute] of rankedRoutes.entries()) {
-    const rule = findStableRuleForRoute(route, index);
+    const rule = findStableBackendListForRoute(route, index);
     if (rule === undefined) continue;
     const backendCount = rule.backends.length;
     for (const otherRoute of rankedRoutes) {
@@ -97,10 +97,10 @@ export const checkRouteGroupPriorities = (route: WeightedRoute): readonly Findin
 export const wouldOutrankAnnotationRoute = ({ metadata }: KubeObject, extraPredicates: number): boolean => {
   const { [SKIPPER_ROUTES_ANNOTATION]: customRoutes = '', [SKIPPER_PREDICATE_ANNOTATION]: ingressPredicates = '' } =
     metadata.annotations ?? {};
-  const stable: RankedRoute = { text: 'the paths', predicates: countPredicates(ingressPredicates), methods: [] };
+  const stable: RankedRoute = { text: 'the paths', predicates: countSkipperPredicates(ingressPredicates), methods: [] };
   return stripEskipStringLiterals(customRoutes)
     .split(';')
-    .map((text): RankedRoute => ({ text, predicates: countPredicates(text.split('->')[0] ?? ''), methods: [] }))
+    .map((text): RankedRoute => ({ text, predicates: countSkipperPredicates(text.split('->')[0] ?? ''), methods: [] }))
     .some((otherRoute) => wouldCanaryOutrankRoute(stable, otherRoute, extraPredicates));
 };
 

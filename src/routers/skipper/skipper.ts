@@ -39,7 +39,7 @@ const mixedKindsRouter: TrafficRouter = {
   },
 };
 
-const selectRouterForTarget = ({ routes }: Pick<Target, 'routes'>): TrafficRouter => {
+const selectSkipperRouterByRouteKind = ({ routes }: Pick<Target, 'routes'>): TrafficRouter => {
   if (routes.every(({ kind }) => kind === 'Ingress')) return ingressRouter;
   if (routes.every(({ kind }) => kind === 'RouteGroup')) return routeGroupRouter;
   return mixedKindsRouter;
@@ -54,15 +54,15 @@ const findSkipperPublicAddress: FindPublicAddress = (object, service) => {
 export const skipperRouter: TrafficRouter = {
   ...ingressRouter,
   ...(ingressRouter.preview && { preview: { ...ingressRouter.preview, findPublicAddress: findSkipperPublicAddress } }),
-  listCreatedObjects: (target) => selectRouterForTarget(target).listCreatedObjects?.(target) ?? [],
-  listReads: (target) => selectRouterForTarget(target).listReads(target),
-  check: (cache, target, ...rest) => selectRouterForTarget(target).check(cache, target, ...rest),
-  readTraffic: (cache, target, ...rest) => selectRouterForTarget(target).readTraffic(cache, target, ...rest),
-  planTraffic: (cache, target, ...rest) => selectRouterForTarget(target).planTraffic(cache, target, ...rest),
-  planRollback: (cache, target, ...rest) => selectRouterForTarget(target).planRollback(cache, target, ...rest),
+  listCreatedObjects: (target) => selectSkipperRouterByRouteKind(target).listCreatedObjects?.(target) ?? [],
+  listReads: (target) => selectSkipperRouterByRouteKind(target).listReads(target),
+  check: (cache, target, ...rest) => selectSkipperRouterByRouteKind(target).check(cache, target, ...rest),
+  readTraffic: (cache, target, ...rest) => selectSkipperRouterByRouteKind(target).readTraffic(cache, target, ...rest),
+  planTraffic: (cache, target, ...rest) => selectSkipperRouterByRouteKind(target).planTraffic(cache, target, ...rest),
+  planRollback: (cache, target, ...rest) => selectSkipperRouterByRouteKind(target).planRollback(cache, target, ...rest),
   planDeferredRollback: (cache, target, ...rest) =>
-    selectRouterForTarget(target).planDeferredRollback(cache, target, ...rest),
-  restore: (cache, target, ...rest) => selectRouterForTarget(target).restore(cache, target, ...rest),
-  verify: (cache, target, ...rest) => selectRouterForTarget(target).verify(cache, target, ...rest),
-  listWrittenFields: (cache, target) => selectRouterForTarget(target).listWrittenFields(cache, target),
+    selectSkipperRouterByRouteKind(target).planDeferredRollback(cache, target, ...rest),
+  restore: (cache, target, ...rest) => selectSkipperRouterByRouteKind(target).restore(cache, target, ...rest),
+  verify: (cache, target, ...rest) => selectSkipperRouterByRouteKind(target).verify(cache, target, ...rest),
+  listWrittenFields: (cache, target) => selectSkipperRouterByRouteKind(target).listWrittenFields(cache, target),
 };

@@ -18,7 +18,7 @@ const DOCS_PAGE = 'docs/routers/traefik.md';
 
 type FindingFactory = (rule: RuleId, text: string, advice: string) => Finding;
 
-const createWarningFactory =
+const createWarningFindingFactory =
   (route: WeightedRoute): FindingFactory =>
   (rule, text, advice) =>
     createRouteFinding(rule, route, `: ${text}`, advice, { severity: 'warning' });
@@ -46,7 +46,7 @@ const checkAllowEmptyServices = (stableBackends: readonly Backend[], warn: Findi
 };
 
 /** Returns the setting that pins a client to a pod within one Traefik service, or null if there is none. */
-const findPodAffinitySetting = ({ sticky, strategy }: TraefikServiceEntry): string | null => {
+const findSessionAffinitySetting = ({ sticky, strategy }: TraefikServiceEntry): string | null => {
   if (sticky?.cookie !== undefined) return 'sticky.cookie';
   return strategy === 'hrw' ? 'strategy hrw' : null;
 };
@@ -56,14 +56,14 @@ const findPodAffinitySetting = ({ sticky, strategy }: TraefikServiceEntry): stri
  * cookie on a single service entry is named after that service by default. With an explicit name, whichever version
  * responds overwrites it (pkg/server/cookie, pkg/server/service/loadbalancer/sticky.go).
  */
-const checkPodAffinity = (
+const checkTraefikSessionAffinity = (
   { text }: RouteRule,
   stableBackends: readonly Backend[],
   report: FindingFactory,
 ): readonly Finding[] => {
   const affinitySetting = stableBackends
     .map(getTraefikServiceEntry)
-    .map(findPodAffinitySetting)
+    .map(findSessionAffinitySetting)
     .find((setting) => setting !== null);
   if (affinitySetting === undefined) return [];
   return [
@@ -109,7 +109,7 @@ const buildVersionAffinityFinding = (canaryService: string, warn: FindingFactory
 export const checkTraefikService: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
   const { canaryService } = serviceNames;
   if (isRolloutStarted || canaryService === null) return [];
-  const warn = createWarningFactory(route);
+  const warn = createWarningFindingFactory(route);
   const hasVersionCookie = getTraefikServiceSpec(route.object).weighted?.sticky?.cookie !== undefined;
   const findings: Finding[] = [];
   for (const rule of route.rules.filter(hasStableBackend)) {
@@ -119,7 +119,7 @@ export const checkTraefikService: NonNullable<RouteAdapter['check']> = (route, s
     // version with its own cookie.
     if (serviceNames.sticky === undefined) {
       if (hasVersionCookie) findings.push(buildVersionAffinityFinding(canaryService, warn));
-      else findings.push(...checkPodAffinity(rule, stableBackends, warn));
+      else findings.push(...checkTraefikSessionAffinity(rule, stableBackends, warn));
     }
     findings.push(...checkNodePortLoadBalancing(rule, stableBackends, warn));
   }
@@ -170,10 +170,10 @@ export const checkIngressRoute: NonNullable<RouteAdapter['check']> = (route, { c
   const reject = createAllowableErrorFactory(route);
   const allStableBackends = route.rules.flatMap((rule) => listBackendsByRole(rule, 'stable'));
   if (isRolloutStarted || canaryService === null || allStableBackends.length === 0) return [];
-  const findings = [...checkAllowEmptyServices(allStableBackends, createWarningFactory(route))];
+  const findings = [...checkAllowEmptyServices(allStableBackends, createWarningFindingFactory(route))];
   for (const rule of route.rules) {
     const stableBackends = listBackendsByRole(rule, 'stable');
-    findings.push(...checkPodAffinity(rule, stableBackends, reject));
+    findings.push(...checkTraefikSessionAffinity(rule, stableBackends, reject));
     findings.push(...checkNodePortLoadBalancing(rule, stableBackends, reject));
   }
   findings.push(...checkConflictingServiceSettings(route, reject));

@@ -1,6 +1,6 @@
 // Implements previews for IngressRoutes. Source paths refer to github.com/traefik/traefik at v3.7.10.
-import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
-import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import { buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
+import { buildCookieHeaderRegex } from '../../model/cohort-text.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import { asCount } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
@@ -19,11 +19,11 @@ import {
  * Traefik's v2 rule syntax has different names for the header matchers:
  * https://doc.traefik.io/traefik/v3.6/migrate/v2-to-v3-details/
  */
-const formatCohortMatcher = ({ kind, name, value }: Cohort, syntax: string | undefined): string => {
+const formatPreviewHeaderMatcher = ({ kind, name, value }: Cohort, syntax: string | undefined): string => {
   const [exactMatcher, regexMatcher] = syntax === 'v2' ? ['Headers', 'HeadersRegexp'] : ['Header', 'HeaderRegexp'];
   return kind === 'header'
     ? `${exactMatcher}(\`${name}\`, \`${value}\`)`
-    : `${regexMatcher}(\`Cookie\`, \`${buildCohortCookiePattern({ kind, name, value })}\`)`;
+    : `${regexMatcher}(\`Cookie\`, \`${buildCookieHeaderRegex({ kind, name, value })}\`)`;
 };
 
 /** Lists a rule's entries that send requests to the Service. Traefik ignores the weight of a rule's only entry. */
@@ -67,7 +67,7 @@ const mayMatchSameRequests = (match: string, otherMatch: string): boolean => {
  * Finds a route to another Service that would have the same priority as a preview route, or returns -1. Traefik
  * resolves such a tie arbitrarily (pkg/muxer/http, Less).
  */
-const findPriorityTieIndex = (
+const findRouteTiedWithPreview = (
   allRoutes: readonly IngressRouteRule[],
   stableRoutes: readonly IngressRouteRule[],
 ): number =>
@@ -83,7 +83,7 @@ const findPriorityTieIndex = (
 
 const buildPreviewRoute = (route: IngressRouteRule, service: string, cohort: Cohort): IngressRouteRule => ({
   ...route,
-  match: `(${route.match ?? ''}) && ${formatCohortMatcher(cohort, route.syntax)}`,
+  match: `(${route.match ?? ''}) && ${formatPreviewHeaderMatcher(cohort, route.syntax)}`,
   // The preview route gets an explicit priority just above the original route's. Traefik's default is the length of
   // `match`, so the added condition could make the preview outrank longer paths that route to other Services.
   priority: getEffectiveRoutePriority(route) + 1,
@@ -100,7 +100,7 @@ export const traefikPreviewAdapter: PreviewRouteAdapter = {
     const allRoutes = listIngressRouteRules(object);
     const stableRoutes = allRoutes.filter((route) => listActiveBackendsForService(route, service).length > 0);
     if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
-    const tieIndex = findPriorityTieIndex(allRoutes, stableRoutes);
+    const tieIndex = findRouteTiedWithPreview(allRoutes, stableRoutes);
     if (tieIndex >= 0)
       return problem(
         `spec.routes[${tieIndex}] would have the same priority and could lose requests that match both rules. Raise its \`priority\``,
@@ -109,7 +109,7 @@ export const traefikPreviewAdapter: PreviewRouteAdapter = {
       ...getIngressRouteSpec(object),
       routes: stableRoutes.map((route) => buildPreviewRoute(route, service, cohort)),
     });
-    return ok({ labels: buildLabelsForCopy(object), fields: { spec } });
+    return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec } });
   },
   address: (object, service) => {
     const stableRoute = listIngressRouteRules(object).find(

@@ -23,11 +23,11 @@ const STICKY_POINTER = '/spec/weighted/sticky';
 
 const readStickyConfig = ({ object }: StickyRoute): Json => (getValueAtPointer(object, STICKY_POINTER) ?? null) as Json;
 
-const hasRolloutCookie = (route: StickyRoute): boolean =>
+const hasRolloutStickyCookie = (route: StickyRoute): boolean =>
   getTraefikServiceSpec(route.object).weighted?.sticky?.cookie?.name?.startsWith(route.cookie.name) === true;
 
 const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
-  if (!hasRolloutCookie(route)) return [];
+  if (!hasRolloutStickyCookie(route)) return [];
   return [
     route.original === null ? buildRemoveOperation(STICKY_POINTER) : buildAddOperation(STICKY_POINTER, route.original),
   ];
@@ -57,7 +57,7 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['parseRules'
     return rules.ok ? rules.value.flatMap(({ backends }) => backends) : [];
   };
   const listPinnedVersions = (route: StickyRoute): readonly StickyVersion[] => {
-    if (!hasRolloutCookie(route)) return [];
+    if (!hasRolloutStickyCookie(route)) return [];
     return listRouteBackends(route)
       .filter(({ weight }) => weight > 0)
       .map(({ role }) => role)

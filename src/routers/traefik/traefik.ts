@@ -113,7 +113,7 @@ const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<RouteRul
  * Restores stable's original weight of 0 in an IngressRoute rule, if stable will be its only service again. If another
  * service was added since, weight 0 would stop stable's traffic.
  */
-const restoreSoleZeroWeight: NonNullable<RouteAdapter['restoreForm']> = (rule) => {
+const restoreZeroWeightOfOnlyBackend: NonNullable<RouteAdapter['restoreForm']> = (rule) => {
   const [firstBackend, ...others] = listBackendsByRole(rule, 'stable');
   if (firstBackend === undefined || others.length > 0 || listBackendsByRole(rule, 'foreign').length > 0) return null;
   return [
@@ -162,7 +162,7 @@ const ingressRouteAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: { ...createTraefikRouteKind('IngressRoute', 'ingressroutes'), yields: true },
   parseRules: parseIngressRouteRules,
-  restoreForm: restoreSoleZeroWeight,
+  restoreForm: restoreZeroWeightOfOnlyBackend,
   routesOutsideRules: doesIngressRouteTargetStable,
   check: checkIngressRoute,
 };
@@ -171,7 +171,7 @@ const ingressRouteTcpAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: createTraefikRouteKind('IngressRouteTCP', 'ingressroutetcps'),
   parseRules: parseIngressRouteRules,
-  restoreForm: restoreSoleZeroWeight,
+  restoreForm: restoreZeroWeightOfOnlyBackend,
   routesOutsideRules: doesIngressRouteTargetStable,
   check: checkIngressRouteTcp,
 };
@@ -189,7 +189,7 @@ const ADVICE_BY_UNWEIGHTED_FORM: readonly (readonly [form: keyof TraefikServiceS
   ],
 ];
 
-const findUnweightedFormAdvice = (spec: TraefikServiceSpec): string | null =>
+const findUnweightedTraefikServiceAdvice = (spec: TraefikServiceSpec): string | null =>
   ADVICE_BY_UNWEIGHTED_FORM.find(([form]) => spec[form] !== undefined)?.[1] ?? null;
 
 /**
@@ -198,14 +198,14 @@ const findUnweightedFormAdvice = (spec: TraefikServiceSpec): string | null =>
  */
 const describeUnweightedTraefikService: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
   if (object.kind !== 'TraefikService') return null;
-  const wayOut = findUnweightedFormAdvice(getTraefikServiceSpec(object));
+  const wayOut = findUnweightedTraefikServiceAdvice(getTraefikServiceSpec(object));
   return wayOut === null ? null : { whose: 'references it, but has no weights', wayOut };
 };
 
 const parseTraefikServiceRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const spec = getTraefikServiceSpec(object);
   const { weighted } = spec;
-  if (!isRecord(weighted)) return problem(findUnweightedFormAdvice(spec) ?? 'spec.weighted is missing');
+  if (!isRecord(weighted)) return problem(findUnweightedTraefikServiceAdvice(spec) ?? 'spec.weighted is missing');
   const backends = parseBackendList(
     weighted.services ?? [],
     '/spec/weighted/services',

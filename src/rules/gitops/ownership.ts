@@ -14,7 +14,7 @@ import {
 import {
   describeManagingTool,
   findManagingTool,
-  listRouteOwners,
+  listGitOpsOwnersOfRoutes,
   type ManagingTool,
 } from '../../kube/objects/owner.ts';
 import type { Target } from '../../model/plan.ts';
@@ -47,7 +47,11 @@ const listPromotedFieldPaths = ({ images, template }: Target): readonly FieldPat
 const findSelfRoutingWorkloadRef = (target: Target): ObjectRef | undefined =>
   getWorkloadKind(target).updatesStable ? undefined : target.routes[0];
 
-const findFieldOwner = (cache: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]): ManagingTool | null => {
+const findToolManagingFields = (
+  cache: ObjectCache,
+  ref: ObjectRef,
+  paths: readonly FieldPath[],
+): ManagingTool | null => {
   const object = getCachedObject(cache, ref);
   return object === null ? null : findManagingTool(object, paths);
 };
@@ -135,12 +139,12 @@ const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: Rep
   }
 };
 
-const checkStableOwnership = (context: CheckContext, report: ReportFinding): void => {
+const checkGitOpsManagesStable = (context: CheckContext, report: ReportFinding): void => {
   const { cache, spec, target, plan } = context;
   const workloadRef = findSelfRoutingWorkloadRef(target);
   const ref = workloadRef ?? getDeploymentRef(target, 'stable');
   const where = formatObjectRef(ref);
-  const owner = findFieldOwner(cache, ref, listPromotedFieldPaths(target));
+  const owner = findToolManagingFields(cache, ref, listPromotedFieldPaths(target));
   if (owner?.tool === 'helm') {
     report('helm-managed', { where, message: `${where}: ${describeHelmOwnership(owner)}`, advice: HELM_ADVICE });
     return;
@@ -176,10 +180,10 @@ const HELM_ADVICE =
 
 // --- Ownership of the canary, the routes and the autoscaler ---
 
-const checkCanaryOwnership = ({ cache, target }: CheckContext, report: ReportFinding): void => {
+const checkGitOpsManagesCanary = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   if (getWorkloadKind(target).canary !== 'borrowed') return;
   const ref = getDeploymentRef(target, 'canary');
-  const owner = findFieldOwner(cache, ref, [...listPromotedFieldPaths(target), ['f:spec', 'f:replicas']]);
+  const owner = findToolManagingFields(cache, ref, [...listPromotedFieldPaths(target), ['f:spec', 'f:replicas']]);
   if (owner === null || owner.tool === 'helm') return;
   const where = formatObjectRef(ref);
   const text = `the canary is managed by ${describeManagingTool(owner)}, which may revert its image and replicas while it has traffic.`;
@@ -203,9 +207,9 @@ const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: Managing
   return `the route backends are managed by ${describeManagingTool(owner)}, which may revert the rollout's changes. ${timingText} To prevent reverts, add:`;
 };
 
-const checkRouteOwnership = (context: CheckContext, report: ReportFinding): void => {
+const checkGitOpsManagesRoutes = (context: CheckContext, report: ReportFinding): void => {
   const { cache, target, fields } = context;
-  for (const { route, owner } of listRouteOwners(cache, target.routes, fields)) {
+  for (const { route, owner } of listGitOpsOwnersOfRoutes(cache, target.routes, fields)) {
     const snippet = buildGitOpsIgnoreSnippet(owner, route, fields[toCacheKey(route)] ?? []);
     if (snippet === null) continue;
     const where = formatObjectRef(route);
@@ -217,10 +221,10 @@ const checkRouteOwnership = (context: CheckContext, report: ReportFinding): void
 /** Converts the JSON Pointer `/spec/minReplicas` to the `managedFields` path `f:spec`, `f:minReplicas`. */
 const toManagedFieldsPath = (pointer: string): FieldPath => splitJsonPointer(pointer).map((part) => `f:${part}`);
 
-const checkAutoscalerOwnership = ({ cache, target: { autoscaler } }: CheckContext, report: ReportFinding): void => {
+const checkGitOpsManagesAutoscaler = ({ cache, target: { autoscaler } }: CheckContext, report: ReportFinding): void => {
   if (autoscaler === null) return;
   const pointers = autoscaler.fields.map(({ path }) => path);
-  const owner = findFieldOwner(cache, autoscaler.ref, pointers.map(toManagedFieldsPath));
+  const owner = findToolManagingFields(cache, autoscaler.ref, pointers.map(toManagedFieldsPath));
   if (owner === null) return;
   const snippet = buildGitOpsIgnoreSnippet(owner, autoscaler.ref, pointers);
   if (snippet === null) return;
@@ -237,12 +241,12 @@ export const gitopsCheck = defineRule({
   name: 'gitops',
   appliesToAllWorkloads: true,
   check: (context, report) => {
-    checkStableOwnership(context, report);
+    checkGitOpsManagesStable(context, report);
     checkOwnerReferences(context, report);
     checkOpenShiftImageTriggers(context, report);
     checkKeelPolicy(context, report);
-    checkCanaryOwnership(context, report);
-    checkRouteOwnership(context, report);
-    checkAutoscalerOwnership(context, report);
+    checkGitOpsManagesCanary(context, report);
+    checkGitOpsManagesRoutes(context, report);
+    checkGitOpsManagesAutoscaler(context, report);
   },
 });

@@ -4,12 +4,12 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { LabelMatcher } from '../../promql/matcher.ts';
 import type { CompiledSelector } from '../../promql/selectors.ts';
-import { isFailureOnlyLabel, isStatusCodeOrClass, predictFutureMatch } from '../../promql/statuses.ts';
+import { isFailureOnlyLabel, isStatusCodeOrClass, predictWhetherMatcherWillMatch } from '../../promql/statuses.ts';
 import {
   formatLabelValues,
   formatMetricCodeSpan,
+  formatMetricFindingLocation,
   formatMetricText,
-  formatQueryLocation,
   MAX_SHOWN_VALUES,
 } from './message-format.ts';
 
@@ -46,7 +46,7 @@ export interface EmptySelector {
   readonly others: readonly CompiledSelector[];
 }
 
-export const describeEmptyFailuresSelector = (
+export const toEmptyFailuresSelector = (
   metric: string,
   selector: CompiledSelector,
   requests: CompiledSelector,
@@ -103,7 +103,8 @@ export const checkEmptySelector = async (
   );
   if (otherAppFindings.length > 0) return { ...EMPTY_DIAGNOSIS, findings: otherAppFindings };
   if (presence === 'now') return EMPTY_DIAGNOSIS;
-  if (presence === 'past') return checkRemovedLabels(seriesIndex, emptySelector, metric, distinctLabelMatchers);
+  if (presence === 'past')
+    return checkMatchersOnRemovedLabels(seriesIndex, emptySelector, metric, distinctLabelMatchers);
   if (siblings.length === 0 && !hasSeriesExisted(await seriesIndex.has(metric, [])))
     return { ...EMPTY_DIAGNOSIS, findings: [await buildUnknownMetricFinding(seriesIndex, emptySelector, metric)] };
   const diagnoses = await Promise.all(
@@ -127,7 +128,7 @@ export const checkEmptySelector = async (
       return { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isErrorFinding) };
     }),
   );
-  return mergeDiagnoses(diagnoses);
+  return mergeSelectorDiagnoses(diagnoses);
 };
 
 /** A PromQL label matcher that no series of the metric satisfies. */
@@ -181,9 +182,9 @@ const checkLabelsOnlyOtherAppsUse = async (
       // A matcher value that none of stable's series has is reported only if there is an obvious correction. Stable's
       // earlier pods may have had any value, so its absence alone proves little.
       for (const { values } of stableLabelData) {
-        const prediction = predictFutureMatch(matcher, values);
+        const prediction = predictWhetherMatcherWillMatch(matcher, values);
         if (prediction.kind === 'never' && prediction.instead !== null)
-          return [buildImpossibleValueFinding(emptySelector, metric, matcher, values, prediction.instead)];
+          return [buildImpossibleLabelValueFinding(emptySelector, metric, matcher, values, prediction.instead)];
       }
       return [];
     }),
@@ -196,7 +197,7 @@ const checkLabelsOnlyOtherAppsUse = async (
  * may just be absent at the moment. The label is therefore reported only if series outside the selection, such as
  * successful requests, had it too.
  */
-const checkRemovedLabels = async (
+const checkMatchersOnRemovedLabels = async (
   seriesIndex: SeriesIndex,
   emptySelector: EmptySelector,
   metric: string,
@@ -219,7 +220,7 @@ const checkRemovedLabels = async (
 
 export const isErrorFinding = ({ severity }: Finding): boolean => severity === 'error';
 
-export const mergeDiagnoses = (diagnoses: readonly SelectorDiagnosis[]): SelectorDiagnosis => ({
+export const mergeSelectorDiagnoses = (diagnoses: readonly SelectorDiagnosis[]): SelectorDiagnosis => ({
   findings: diagnoses.flatMap(({ findings }) => findings),
   notices: diagnoses.flatMap(({ notices }) => notices),
 });
@@ -239,7 +240,7 @@ const buildSelectorFinding = (
 ): Finding =>
   createFinding(
     RULE_BY_UNKNOWN_PART[unknownPart],
-    formatQueryLocation({ metric }),
+    formatMetricFindingLocation({ metric }),
     `${description} ${message}`,
     advice,
     {
@@ -359,11 +360,11 @@ const checkUnknownLabelValue = async (
 ): Promise<SelectorDiagnosis> => {
   if ((await seriesIndex.has(metric, [matcher])) !== 'never') return EMPTY_DIAGNOSIS;
   const values = await seriesIndex.listLabelValues(metric, matcher.label, []);
-  const prediction = values === null ? ({ kind: 'open' } as const) : predictFutureMatch(matcher, values);
+  const prediction = values === null ? ({ kind: 'open' } as const) : predictWhetherMatcherWillMatch(matcher, values);
   if (prediction.kind === 'never' && hasStableSeries)
     return {
       ...EMPTY_DIAGNOSIS,
-      findings: [buildImpossibleValueFinding(emptySelector, metric, matcher, values ?? [], prediction.instead)],
+      findings: [buildImpossibleLabelValueFinding(emptySelector, metric, matcher, values ?? [], prediction.instead)],
     };
   const valuesText = describeLabelValues(matcher, values);
   const message = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
@@ -375,7 +376,7 @@ const checkUnknownLabelValue = async (
   };
 };
 
-const buildImpossibleValueFinding = (
+const buildImpossibleLabelValueFinding = (
   emptySelector: EmptySelector,
   metric: string,
   matcher: LabelMatcher,

@@ -2,7 +2,7 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import { listQuerySelectors } from '../../promql/selectors.ts';
-import { formatQueryLocation } from './message-format.ts';
+import { formatMetricFindingLocation } from './message-format.ts';
 
 /** Matches a rate-like operation in a recording rule's name, such as `rate5m`, `sum_irate` or `ratio_rate1h`. */
 const RATE_OPERATION = /(?:^|_)(?:i?rate|increase|i?delta|deriv|ratio|mean|avg)(?:(?:\d+[smhdwy])+)?(?:_|$)/;
@@ -59,7 +59,7 @@ export const checkRecordedRatesUsedAsCounters = (query: CounterQuery): readonly 
 const buildGaugeFinding = ({ metric }: CounterQuery, key: string, reason: string): Finding =>
   createFinding(
     'counter-is-gauge',
-    formatQueryLocation({ metric }),
+    formatMetricFindingLocation({ metric }),
     `\`${key}\` must select counters, but ${reason}.`,
     'Select the raw counters, or use `query` for this value.',
     { allow: METRIC_ALLOWANCES.gauge },

@@ -7,7 +7,7 @@ import { compileSelector, type LabelledSeries } from '../../promql/selectors.ts'
 import {
   excludesServerErrors,
   isStatusCodeOrClass,
-  predictFutureMatch,
+  predictWhetherMatcherWillMatch,
   SUCCESS_SPELLINGS,
 } from '../../promql/statuses.ts';
 import { formatLabelValues, formatMetricCodeSpan, formatMetricText } from './message-format.ts';
@@ -52,7 +52,7 @@ const explainIneffectiveMatcher = (matcher: LabelMatcher, stableSeries: readonly
         : `The status is in: ${formatLabelValues([...new Set(names)])}.`;
     return { text, why: `no series of stable has the label ${formatMetricText(label)}`, advice };
   }
-  const prediction = predictFutureMatch({ ...matcher, matches: (value) => !matches(value) }, values);
+  const prediction = predictWhetherMatcherWillMatch({ ...matcher, matches: (value) => !matches(value) }, values);
   if (prediction.kind !== 'never' || prediction.instead === null) return null;
   return {
     text,

@@ -3,7 +3,7 @@ import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import { findQuantileScaleFactor } from '../../promql/arithmetic.ts';
 import type { LabelledSeries } from '../../promql/selectors.ts';
-import { formatQueryLocation } from './message-format.ts';
+import { formatMetricFindingLocation } from './message-format.ts';
 
 /**
  * Reports a `max` that a quantile can never exceed. For a quantile in the `+Inf` bucket, Prometheus returns the highest
@@ -26,8 +26,8 @@ export const checkThresholdAboveLastBucket = (
   return [
     createFinding(
       'histogram-max-unreachable',
-      formatQueryLocation(query),
-      `\`max: ${max}\` of ${formatQueryLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
+      formatMetricFindingLocation(query),
+      `\`max: ${max}\` of ${formatMetricFindingLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
       `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`,
       {
         // An unreachable `max` is only a warning if other metrics can still fail the canary, so that a working workflow

@@ -20,7 +20,7 @@ export const formatLabelValues = (values: readonly string[]): string => {
 };
 
 /** Formats the `where` field of a finding about a metric. */
-export const formatQueryLocation = ({ metric }: { readonly metric: string }): string => `metric "${metric}"`;
+export const formatMetricFindingLocation = ({ metric }: { readonly metric: string }): string => `metric "${metric}"`;
 
 /** Formats the labels of an example series, such as `{code="200", pod="a"}`. */
 export const formatSeriesLabels = (labels: readonly (readonly [name: string, value: string])[]): string =>

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
 import type { CopiedKind } from '../../model/spec.ts';
 import {
-  buildPeerPolicyRef,
+  buildCanaryPeerNetworkPolicyRef,
   buildPolicyCopyRef,
   type CoverageTargets,
   listCanaryOnlyNetworkPolicies,
@@ -21,8 +21,8 @@ import { type CheckContext, defineRule, getListedObjects, type ReportFinding } f
 import {
   describeSingleVersionPolicy,
   formatCopyPermissionAdvice,
-  getCoverageTargets,
-  isPlannedCopy,
+  getLabelsAndHostsByVersion,
+  isObjectCreatedForCanary,
   type PolicyMismatch,
   reportPolicyMismatch,
 } from './mismatch.ts';
@@ -80,7 +80,7 @@ const checkNetworkPolicyPeers = (
   coverage: CoverageTargets,
 ): void => {
   for (const { policy, missing } of listPoliciesMissingCanaryPeer(policies, coverage)) {
-    if (isPlannedCopy(target, buildPeerPolicyRef(policy, target.namespace))) continue;
+    if (isObjectCreatedForCanary(target, buildCanaryPeerNetworkPolicyRef(policy, target.namespace))) continue;
     const consequences = missing.map(({ direction }) =>
       direction === 'ingress'
         ? `the canary could not reach the pods that the policy protects, while ${target.deployment} can`
@@ -103,7 +103,12 @@ const SERVICE_SELECTION_PHRASES: Partial<Readonly<Record<CopiedKind, string>>> =
   DestinationRule: 'applies to the host of Service',
 };
 
-const describeMissingCopy = (target: Target, kind: CopiedKind, name: string, consequence: string): PolicyMismatch => {
+const describePolicyNotCopiedForCanary = (
+  target: Target,
+  kind: CopiedKind,
+  name: string,
+  consequence: string,
+): PolicyMismatch => {
   const verb = SERVICE_SELECTION_PHRASES[kind];
   if (verb === undefined) return describeSingleVersionPolicy(target, kind, name, 'stable', consequence);
   const fact = `${verb} ${target.service ?? ''} but not the canary's`;
@@ -121,13 +126,18 @@ export const checkPoliciesCoverBothVersions = (
   kind: CopiedKind,
 ): void => {
   const { cache, target } = context;
-  const coverage = getCoverageTargets(cache, target);
+  const coverage = getLabelsAndHostsByVersion(cache, target);
   if (coverage === null) return;
   const policies = getListedObjects(context, COPIED_RESOURCE_KINDS[kind]);
   for (const policy of listPoliciesToCopy(kind, policies, coverage)) {
-    if (isPlannedCopy(target, buildPolicyCopyRef(kind, policy, coverage))) continue;
+    if (isObjectCreatedForCanary(target, buildPolicyCopyRef(kind, policy, coverage))) continue;
     const consequence = CONSEQUENCE_BY_KIND[kind]?.(policy, policies, coverage, target) ?? '';
-    reportPolicyMismatch(report, rule, target, describeMissingCopy(target, kind, policy.metadata.name, consequence));
+    reportPolicyMismatch(
+      report,
+      rule,
+      target,
+      describePolicyNotCopiedForCanary(target, kind, policy.metadata.name, consequence),
+    );
   }
   if (kind !== 'NetworkPolicy') return;
   for (const { metadata } of listCanaryOnlyNetworkPolicies(policies, coverage))

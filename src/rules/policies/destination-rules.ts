@@ -5,7 +5,10 @@ import { formatObjectRef, getCachedObject, type KubeObject } from '../../kube/ob
 import { parseServiceHost } from '../../kube/objects/service-host.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
-import { canRuleHostMatchService, listSubsetsLosingPods } from '../../workloads/deployment/canary/destination-rules.ts';
+import {
+  canDestinationRuleHostMatchService,
+  listSubsetsLosingPods,
+} from '../../workloads/deployment/canary/destination-rules.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
@@ -36,7 +39,7 @@ const checkUndefinedSubsets = (context: CheckContext, report: ReportFinding): vo
     return serviceHost?.name === service && serviceHost.namespace === namespace;
   };
   const definedSubsets = rules
-    .filter((rule) => canRuleHostMatchService(rule, service, namespace))
+    .filter((rule) => canDestinationRuleHostMatchService(rule, service, namespace))
     .flatMap(({ spec }) => asArray(asRecord(spec)['subsets']).map((subset) => asRecord(subset)['name']));
   for (const ref of routes) {
     const missingSubsets = listActiveDestinations(getCachedObject(context.cache, ref)?.['spec'])
@@ -99,7 +102,7 @@ const checkIstioConsistentHash = (context: CheckContext, report: ReportFinding):
   const { service, canaryService, namespace, router } = context.target;
   if (router !== 'istio' || service === null || canaryService === null) return;
   for (const rule of getListedObjects(context, COPIED_RESOURCE_KINDS.DestinationRule)) {
-    if (!canRuleHostMatchService(rule, service, namespace) || !pinsClientsByHash(rule)) continue;
+    if (!canDestinationRuleHostMatchService(rule, service, namespace) || !pinsClientsByHash(rule)) continue;
     const where = `DestinationRule ${namespace}/${rule.metadata.name}`;
     report('mesh-consistent-hash', {
       where,

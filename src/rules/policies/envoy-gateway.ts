@@ -58,7 +58,7 @@ const selectPoliciesByTargetSelector = (
     ),
   );
 
-const targetsWholeObject = (sectionName: unknown): boolean => sectionName === undefined;
+const hasNoSectionName = (sectionName: unknown): boolean => sectionName === undefined;
 
 const pickMostSpecificPolicies = (levels: readonly (readonly KubeObject[])[]): readonly KubeObject[] =>
   levels.find((policies) => policies.length > 0) ?? [];
@@ -74,7 +74,7 @@ const selectGatewayPolicies = (
   if (sectionName === undefined) return selectPoliciesByTargetRef(policies, 'Gateway', name, () => true);
   return pickMostSpecificPolicies([
     selectPoliciesByTargetRef(policies, 'Gateway', name, (section) => section === sectionName),
-    selectPoliciesByTargetRef(policies, 'Gateway', name, targetsWholeObject),
+    selectPoliciesByTargetRef(policies, 'Gateway', name, hasNoSectionName),
   ]);
 };
 
@@ -82,7 +82,7 @@ const selectGatewayPolicies = (
  * Selects the policies that apply to a route rule. The order of precedence is rule, route, listener, Gateway (Envoy
  * Gateway, internal/gatewayapi/backendtrafficpolicy.go).
  */
-const selectEffectivePolicies = (
+const selectPoliciesForRouteRule = (
   ref: ObjectRef,
   labels: Readonly<Record<string, string>>,
   rule: UnknownRecord,
@@ -97,7 +97,7 @@ const selectEffectivePolicies = (
       (section) => section !== undefined && section === rule['name'],
     ),
     [
-      ...selectPoliciesByTargetRef(policies, ref.kind, ref.name, targetsWholeObject),
+      ...selectPoliciesByTargetRef(policies, ref.kind, ref.name, hasNoSectionName),
       ...selectPoliciesByTargetSelector(policies, ref.kind, labels),
     ],
     parents.flatMap((parent) => selectGatewayPolicies(policies, parent)),
@@ -140,7 +140,7 @@ export const checkEnvoyGatewayConsistentHash = (context: CheckContext, report: R
         (parent) => (parent['kind'] ?? 'Gateway') === 'Gateway' && (parent['namespace'] ?? namespace) === namespace,
       );
     const effectivePolicies = listRulesSharingEnvoyCluster(spec, target).flatMap((rule) =>
-      selectEffectivePolicies(ref, labels, rule, parents, policies),
+      selectPoliciesForRouteRule(ref, labels, rule, parents, policies),
     );
     for (const policy of new Set(effectivePolicies)) {
       if (!usesConsistentHash(policy)) continue;

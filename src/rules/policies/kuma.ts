@@ -2,10 +2,10 @@
 
 import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
-import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
+import { findVersionsMatchingLabelPredicate } from '../../workloads/deployment/canary/coverage.ts';
 import { asStringMap } from '../../workloads/deployment/read/shape.ts';
 import { type CheckContext, getListedObjects, type ListedKind, type ReportFinding } from '../define-rule.ts';
-import { getCoverageTargets, type PolicyKind, reportPolicyMismatch } from './mismatch.ts';
+import { getLabelsAndHostsByVersion, type PolicyKind, reportPolicyMismatch } from './mismatch.ts';
 
 const defineKumaKind = (kind: string, plural: string): ResourceKind => ({
   apiVersion: 'kuma.io/v1alpha1',
@@ -111,14 +111,14 @@ const checkKumaPodPolicies = (
 ): void => {
   const { cache, target } = context;
   const { service, namespace } = target;
-  const coverageTargets = getCoverageTargets(cache, target);
+  const coverageTargets = getLabelsAndHostsByVersion(cache, target);
   if (coverageTargets === null || service === null) return;
   for (const { metadata, spec } of getListedObjects(context, type)) {
     const ref = asRecord(asRecord(spec)['targetRef']);
     const requiredLabels = Object.entries(asStringMap(ref['labels'] ?? ref['tags'])).filter(
       ([key]) => !isKumaBuiltInLabel(key),
     );
-    const coverage = computeVersionCoverage(
+    const coverage = findVersionsMatchingLabelPredicate(
       (labels) => requiredLabels.every(([key, value]) => labels[key] === value),
       coverageTargets.pods,
     );

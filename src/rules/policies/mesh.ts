@@ -4,19 +4,24 @@ import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
 import { asRecord, isRecord } from '../../util/shape.ts';
 import { getPolicySelectorLabels } from '../../workloads/deployment/canary/copied-policies.ts';
-import { type Coverage, computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
+import { type Coverage, findVersionsMatchingLabelPredicate } from '../../workloads/deployment/canary/coverage.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { type LabelSelector, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
 import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
 import { CONSUL_LISTS, checkConsulConfigEntries } from './consul-config.ts';
 import { checkDestinationRules } from './destination-rules.ts';
 import { checkKumaPolicies, KUMA_LISTS } from './kuma.ts';
-import { checkSingleVersionPolicies, defineResourceKind, getCoverageTargets, type PolicyKind } from './mismatch.ts';
+import {
+  checkSingleVersionPolicies,
+  defineResourceKind,
+  getLabelsAndHostsByVersion,
+  type PolicyKind,
+} from './mismatch.ts';
 import { checkStableOnlyServicePolicies } from './services.ts';
 import {
   checkLinkerdOverrideMiddlewares,
   checkLinkerdServiceProfiles,
-  checkMeshAppliesRoutes,
+  checkMeshHonoursRouteWeights,
   LINKERD_LISTS,
 } from './unapplied-routes.ts';
 
@@ -84,12 +89,15 @@ const checkMeshPolicyCoverage = (
   { type, readSelector, consequence }: MeshPolicyKind,
 ): void => {
   const { cache, target } = context;
-  const coverageTargets = getCoverageTargets(cache, target);
+  const coverageTargets = getLabelsAndHostsByVersion(cache, target);
   if (coverageTargets === null) return;
   const getCoverage = (policy: KubeObject): Coverage => {
     const podSelector = readSelector(policy);
     if (podSelector === null) return 'neither';
-    return computeVersionCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
+    return findVersionsMatchingLabelPredicate(
+      (podLabels) => matchesLabelSelector(podSelector, podLabels),
+      coverageTargets.pods,
+    );
   };
   const policies = getListedObjects(context, type).map((object) => ({ object, coverage: getCoverage(object) }));
   checkSingleVersionPolicies(report, 'mesh-policy-mismatch', target, type.kind, policies, consequence);
@@ -109,7 +117,7 @@ export const meshPoliciesCheck = defineRule({
     checkDestinationRules(context, report);
     for (const policyKind of MESH_POLICY_KINDS) checkMeshPolicyCoverage(context, report, policyKind);
     checkLinkerdServiceProfiles(context, report);
-    checkMeshAppliesRoutes(context, report);
+    checkMeshHonoursRouteWeights(context, report);
     checkLinkerdOverrideMiddlewares(context, report);
     checkKumaPolicies(context, report);
     checkConsulConfigEntries(context, report);

@@ -2,7 +2,7 @@
 
 import { RULE_CATALOG, type RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
-import { findCopiedKind } from '../../kube/objects/copied-kinds.ts';
+import { findCopyableKind } from '../../kube/objects/copied-kinds.ts';
 import {
   getCachedObject,
   type KubeObject,
@@ -11,7 +11,7 @@ import {
   type ResourceKind,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
-import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import { buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
 import type { Target } from '../../model/plan.ts';
 import { COPIED_KINDS } from '../../model/spec.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
@@ -28,7 +28,7 @@ import type { ReportFinding } from '../define-rule.ts';
  * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable
  * does not exist.
  */
-export const getCoverageTargets = (cache: ObjectCache, target: Target): CoverageTargets | null => {
+export const getLabelsAndHostsByVersion = (cache: ObjectCache, target: Target): CoverageTargets | null => {
   const pods = getPodLabelsByVersion(cache, target);
   const { service, canaryService, namespace } = target;
   const hosts = service === null || canaryService === null ? null : { stable: service, canary: canaryService };
@@ -37,21 +37,24 @@ export const getCoverageTargets = (cache: ObjectCache, target: Target): Coverage
   if (stableService === null || canaryService === null) return { namespace, pods, services: null, hosts };
   const existingCanaryService =
     getWorkloadKind(target).canary !== 'borrowed' ? null : getCachedObject(cache, getServiceRef(target, canaryService));
-  const canaryLabels = existingCanaryService?.metadata.labels ?? buildLabelsForCopy(stableService);
+  const canaryLabels = existingCanaryService?.metadata.labels ?? buildLabelsForCanaryObject(stableService);
   return { namespace, pods, services: { stable: stableService.metadata.labels ?? {}, canary: canaryLabels }, hosts };
 };
 
 export const isCopyableKind = (kind: string): boolean => COPIED_KINDS.some((copiedKind) => copiedKind === kind);
 
-export const isPlannedCopy = (target: Target, ref: ObjectRef): boolean =>
+export const isObjectCreatedForCanary = (target: Target, ref: ObjectRef): boolean =>
   target.companions.some((companion) => toCacheKey(companion.ref) === toCacheKey(ref));
 
 /** True if the rollout creates a copy of this policy for the canary. */
 export const hasCanaryCopy = (target: Target, policy: KubeObject): boolean => {
-  const copiedKind = findCopiedKind(policy);
+  const copiedKind = findCopyableKind(policy);
   return (
     copiedKind !== null &&
-    isPlannedCopy(target, buildPolicyCopyRef(copiedKind, policy, { namespace: target.namespace, hosts: null }))
+    isObjectCreatedForCanary(
+      target,
+      buildPolicyCopyRef(copiedKind, policy, { namespace: target.namespace, hosts: null }),
+    )
   );
 };
 

@@ -16,7 +16,7 @@ import type { Target } from '../../model/plan.ts';
 import type { ConfiguredMetric, CopiedKind } from '../../model/spec.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
-import { getPolicyCoverage } from '../../workloads/deployment/canary/copied-policies.ts';
+import { findVersionsCoveredByPolicy } from '../../workloads/deployment/canary/copied-policies.ts';
 import {
   buildMetricsServiceCopyRef,
   findStableOnlyMetricsServices,
@@ -29,7 +29,7 @@ import { findVersionDeployment } from '../../workloads/deployment/canary/version
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
 import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
-import { getCoverageTargets, isPlannedCopy } from './mismatch.ts';
+import { getLabelsAndHostsByVersion, isObjectCreatedForCanary } from './mismatch.ts';
 
 const NO_SERIES_RISK: RollbackRisk = { cause: 'no-series', isCertain: false };
 
@@ -70,7 +70,7 @@ const checkMetricsServiceMonitors = ({ cache, target, spec }: CheckContext, repo
   const { namespace } = target;
   const metricsServices = listMetricsServices(cache, target);
   const uncopiedService = metricsServices.find(
-    ({ service }) => !isPlannedCopy(target, buildMetricsServiceCopyRef(service, namespace)),
+    ({ service }) => !isObjectCreatedForCanary(target, buildMetricsServiceCopyRef(service, namespace)),
   );
   if (uncopiedService === undefined) return;
   const [monitor] = uncopiedService.monitors;
@@ -142,10 +142,10 @@ interface MonitoredService {
 }
 
 const listMonitoredRouteServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] => {
-  const coverage = getCoverageTargets(cache, target);
+  const coverage = getLabelsAndHostsByVersion(cache, target);
   if (coverage?.services == null || coverage.hosts === null) return [];
   const monitors = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, target.namespace)).filter(
-    (monitor) => getPolicyCoverage('ServiceMonitor', monitor, coverage) !== 'neither',
+    (monitor) => findVersionsCoveredByPolicy('ServiceMonitor', monitor, coverage) !== 'neither',
   );
   return [{ name: coverage.hosts.stable, copy: coverage.hosts.canary, labels: coverage.services.stable, monitors }];
 };
@@ -154,7 +154,7 @@ const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): reado
   const monitoredServices: MonitoredService[] = [];
   for (const { service, monitors } of listMetricsServices(cache, target)) {
     const ref = buildMetricsServiceCopyRef(service, target.namespace);
-    if (!isPlannedCopy(target, ref)) continue;
+    if (!isObjectCreatedForCanary(target, ref)) continue;
     const { name, labels = {} } = service.metadata;
     const serviceMonitors = monitors.filter(({ kind }) => kind === 'ServiceMonitor').map(({ object }) => object);
     monitoredServices.push({ name, copy: ref.name, labels, monitors: serviceMonitors });

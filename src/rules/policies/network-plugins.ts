@@ -4,14 +4,14 @@ import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { asRecord, asString } from '../../util/shape.ts';
 import type { CoverageTargets } from '../../workloads/deployment/canary/copied-policies.ts';
-import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
+import { findVersionsMatchingLabelPredicate } from '../../workloads/deployment/canary/coverage.ts';
 import { getCiliumPolicyCoverage } from '../../workloads/deployment/canary/network-policies.ts';
 import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
 import { parseCalicoSelector } from './calico-selector.ts';
 import {
   checkSingleVersionPolicies,
   describeSingleVersionPolicy,
-  getCoverageTargets,
+  getLabelsAndHostsByVersion,
   reportPolicyMismatch,
 } from './mismatch.ts';
 
@@ -57,7 +57,10 @@ const checkCalicoPolicies = (context: CheckContext, report: ReportFinding, { pod
       });
       continue;
     }
-    const coverage = computeVersionCoverage((labels) => selectsLabels({ ...labels, ...implicitLabels }), pods);
+    const coverage = findVersionsMatchingLabelPredicate(
+      (labels) => selectsLabels({ ...labels, ...implicitLabels }),
+      pods,
+    );
     if (coverage === 'both' || coverage === 'neither') continue;
     const mismatch = describeSingleVersionPolicy(
       target,
@@ -79,7 +82,7 @@ export const networkPluginsCheck = defineRule({
     why: 'detect Cilium and Calico policies that do not cover the canary',
   })),
   check: (context, report) => {
-    const coverageTargets = getCoverageTargets(context.cache, context.target);
+    const coverageTargets = getLabelsAndHostsByVersion(context.cache, context.target);
     if (coverageTargets === null) return;
     checkCiliumPolicies(context, report, coverageTargets);
     checkCalicoPolicies(context, report, coverageTargets);

@@ -11,12 +11,12 @@ import {
   type ObjectRef,
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
-import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import { buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
 import type { Target } from '../../model/plan.ts';
 import type { RuleContext } from '../../ports/rule.ts';
 import { asRecord, type UnknownRecord } from '../../util/shape.ts';
-import { toPreviewCopyRef } from '../../workloads/deployment/canary/copies.ts';
-import { withPreviewAsCanary } from '../../workloads/deployment/preview/pod.ts';
+import { toPreviewPodPolicyRef } from '../../workloads/deployment/canary/copies.ts';
+import { withPreviewPodNamesInPlaceOfCanary } from '../../workloads/deployment/preview/pod.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { asRecordArray, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
 import {
@@ -28,7 +28,7 @@ import {
 } from '../define-rule.ts';
 import { networkPoliciesCheck } from './copied.ts';
 import { meshPoliciesCheck } from './mesh.ts';
-import { defineResourceKind, isPlannedCopy, reportPolicyMismatch } from './mismatch.ts';
+import { defineResourceKind, isObjectCreatedForCanary, reportPolicyMismatch } from './mismatch.ts';
 import { networkPluginsCheck } from './network-plugins.ts';
 import { gatewayPoliciesCheck } from './services.ts';
 
@@ -90,7 +90,7 @@ const checkPolicyCoversPreviewRoute = (
   for (const [route, previewRoute] of pairRoutesWithPreviewRoutes(target)) {
     const object = getCachedObject(cache, route);
     if (object === null) continue;
-    const previewSections = listTargetedRouteSections(spec, previewRoute, buildLabelsForCopy(object));
+    const previewSections = listTargetedRouteSections(spec, previewRoute, buildLabelsForCanaryObject(object));
     const routeSections = listTargetedRouteSections(spec, route, object.metadata.labels ?? {});
     if (previewSections.includes('') || routeSections.every((section) => previewSections.includes(section))) continue;
     reportPolicyMismatch(report, 'preview-route-policy', target, {
@@ -135,9 +135,9 @@ const checkPoliciesCoverPreviewPod = (context: CheckContext, report: ReportFindi
   // The preview pod needs no NetworkPolicy of its own, because the canary's copy of a NetworkPolicy selects both the
   // canary's pods and the preview pod.
   const companions = target.companions.filter(
-    ({ ref }) => ref.kind === 'NetworkPolicy' || isPlannedCopy(target, toPreviewCopyRef(ref)),
+    ({ ref }) => ref.kind === 'NetworkPolicy' || isObjectCreatedForCanary(target, toPreviewPodPolicyRef(ref)),
   );
-  const previewTarget = { ...withPreviewAsCanary(target, previewBackend), companions };
+  const previewTarget = { ...withPreviewPodNamesInPlaceOfCanary(target, previewBackend), companions };
   const reportedLocations = findPolicyMismatchErrors(context).map(({ where }) => where);
   const labels = Object.entries(previewBackend.relabel).map(([key, value]) => `${key}=${value}`);
   for (const { rule: _, ...mismatch } of findPolicyMismatchErrors({ ...context, target: previewTarget })) {

@@ -1,6 +1,6 @@
 // Detects gateway policies and backend settings that apply only to stable's Service.
 
-import { COPIED_RESOURCE_KINDS, findCopiedKind } from '../../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS, findCopyableKind } from '../../kube/objects/copied-kinds.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { listPolicyTargetServices } from '../../workloads/deployment/canary/copied-policies.ts';
 import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
@@ -86,7 +86,7 @@ export const checkStableOnlyServicePolicies = (
   const isAttachedTo = (policy: KubeObject, name: string): boolean =>
     listPolicyTargetServices(policy, namespace).includes(name);
   if (policies.some((policy) => isAttachedTo(policy, canaryService))) return;
-  const copiedKind = findCopiedKind(type);
+  const copiedKind = findCopyableKind(type);
   const attachAdvice = `Attach one to Service ${canaryService} too. It can reference the Service before the Service exists.`;
   for (const policy of policies) {
     if (!isAttachedTo(policy, service) || hasCanaryCopy(target, policy)) continue;

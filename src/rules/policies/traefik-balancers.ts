@@ -23,7 +23,7 @@ const listServicesPerRoute = ({ spec }: KubeObject): readonly (readonly unknown[
  * Lists the backends whose load balancer Traefik names after the Service and port, so that other objects may share it.
  * These are all backends of a TraefikService, and those of IngressRoute rules with several backends.
  */
-const listSharedBalancerEntries = (object: KubeObject): readonly unknown[] => {
+const listBackendsWithSharedLoadBalancer = (object: KubeObject): readonly unknown[] => {
   if (object.kind === INGRESS_ROUTE.kind)
     return listServicesPerRoute(object)
       .filter(({ length }) => length > 1)
@@ -40,7 +40,7 @@ const listSharedBalancerEntries = (object: KubeObject): readonly unknown[] => {
  * Lists the backends of an IngressRoute that are alone in their route. Once the canary is added as a second backend,
  * Traefik names their load balancer after the Service and port, and other objects may then share it.
  */
-const listSoleServiceEntries = (object: KubeObject): readonly unknown[] =>
+const listBackendsOfSingleServiceRoutes = (object: KubeObject): readonly unknown[] =>
   listServicesPerRoute(object)
     .filter(({ length }) => length === 1)
     .flat();
@@ -76,11 +76,11 @@ export const checkTraefikSharedBalancers = (context: CheckContext, report: Repor
     kind === INGRESS_ROUTE.kind && rolloutRoutes.some((route) => route.metadata.name === metadata.name);
   const traefikObjects = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) => getListedObjects(context, type));
   for (const route of rolloutRoutes) {
-    const soleEntries = selectStableServiceEntries(listSoleServiceEntries(route), target);
+    const soleEntries = selectStableServiceEntries(listBackendsOfSingleServiceRoutes(route), target);
     for (const other of traefikObjects) {
       if (other.kind === route.kind && other.metadata.name === route.metadata.name) continue;
-      const otherEntries = [...listSharedBalancerEntries(other)];
-      if (isRolloutRoute(other)) otherEntries.push(...listSoleServiceEntries(other));
+      const otherEntries = [...listBackendsWithSharedLoadBalancer(other)];
+      if (isRolloutRoute(other)) otherEntries.push(...listBackendsOfSingleServiceRoutes(other));
       const otherStableEntries = selectStableServiceEntries(otherEntries, target);
       const fields = soleEntries.flatMap((soleEntry) =>
         otherStableEntries

@@ -215,7 +215,7 @@ const checkVirtualServiceHosts = (
   });
 };
 
-export const checkMeshAppliesRoutes = (context: CheckContext, report: ReportFinding): void => {
+export const checkMeshHonoursRouteWeights = (context: CheckContext, report: ReportFinding): void => {
   const { cache, target } = context;
   const services = getListedObjects(context, SERVICE);
   const service = services.find(({ metadata }) => metadata.name === target.service);

@@ -123,7 +123,7 @@ const belongsToRollout = ({ routes }: Target, object: KubeObject): boolean => {
 };
 
 /** True if splitting one of the rollout's routes also splits this object's traffic. */
-const isSplitWithRoute = ({ cache, paths, target }: CheckContext, object: KubeObject): boolean => {
+const isImplicitlySplitRoute = ({ cache, paths, target }: CheckContext, object: KubeObject): boolean => {
   const { service: name, namespace, router } = target;
   const sharesSplit = paths.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
   if (name === null || sharesSplit === undefined) return false;
@@ -158,7 +158,7 @@ const formatObjectNames = (objects: readonly KubeObject[]): string => {
 };
 
 /** Returns the fields of a finding that name the objects whose traffic bypasses the split. */
-const locateBypassObjects = (
+const buildBypassFindingLocation = (
   { namespace }: Target,
   objects: readonly KubeObject[],
 ): Pick<Finding, 'where' | 'beside'> => ({
@@ -174,7 +174,7 @@ const checkServiceBypass = (context: CheckContext, report: ReportFinding, servic
   if (otherServices.length === 0 || target.service === null) return;
   const verb = otherServices.length === 1 ? 'selects' : 'select';
   report('bypass-service', {
-    ...locateBypassObjects(target, otherServices),
+    ...buildBypassFindingLocation(target, otherServices),
     message: `${formatObjectNames(otherServices)} ${verb} stable's pods in addition to Service ${target.service}. ${UNSPLIT_TRAFFIC_NOTE}`,
     advice: `To be split, traffic must go through the route to Service ${target.service}. Ignore this for a Service that is only scraped or has no user traffic.`,
   });
@@ -184,10 +184,10 @@ const checkServiceBypass = (context: CheckContext, report: ReportFinding, servic
  * Returns the object's prefix in the `route` input, such as `httproute`, or null if the rollout's router cannot split
  * its kind.
  */
-const findRoutePrefix = ({ paths, target }: RuleContext, object: ObjectKind): string | null =>
+const findRouteInputPrefix = ({ paths, target }: RuleContext, object: ObjectKind): string | null =>
   paths.find(({ router, type }) => router === target.router && isSameKind(type, object))?.word ?? null;
 
-const canSplitWithRoutes = (context: RuleContext, object: KubeObject): boolean => {
+const canRouterSplitRoute = (context: RuleContext, object: KubeObject): boolean => {
   const { namespace, service: name, router } = context.target;
   return (
     name !== null &&
@@ -203,10 +203,10 @@ const canSplitWithRoutes = (context: RuleContext, object: KubeObject): boolean =
  */
 const formatRouteListAdvice = (context: RuleContext, bypassRoutes: readonly KubeObject[]): string | null => {
   const { routes } = context.target;
-  const splittableRoutes = bypassRoutes.filter((object) => canSplitWithRoutes(context, object));
+  const splittableRoutes = bypassRoutes.filter((object) => canRouterSplitRoute(context, object));
   if (routes.length === 0 || splittableRoutes.length === 0) return null;
   const formatRouteLine = (object: ObjectKind, name: string): string =>
-    `  ${findRoutePrefix(context, object) ?? object.kind.toLowerCase()}/${name}`;
+    `  ${findRouteInputPrefix(context, object) ?? object.kind.toLowerCase()}/${name}`;
   const lines = [
     ...routes.map((ref) => formatRouteLine(ref, ref.name)),
     ...splittableRoutes.slice(0, MAX_NAMED_OBJECTS).map((object) => formatRouteLine(object, object.metadata.name)),
@@ -225,7 +225,7 @@ const reportBypassingIngresses = (
 ): void => {
   if (bypassRoutes.length === 0) return;
   report('bypass-ingress', {
-    ...locateBypassObjects(context.target, bypassRoutes),
+    ...buildBypassFindingLocation(context.target, bypassRoutes),
     message: `${formatObjectNames(bypassRoutes)} ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, bypassing the route. ${UNSPLIT_TRAFFIC_NOTE}`,
     advice:
       formatRouteListAdvice(context, bypassRoutes) ??
@@ -240,7 +240,7 @@ const reportBypassingRoutes = (
 ): void => {
   if (bypassRoutes.length === 0) return;
   report('bypass-route', {
-    ...locateBypassObjects(context.target, bypassRoutes),
+    ...buildBypassFindingLocation(context.target, bypassRoutes),
     message: `${formatObjectNames(bypassRoutes)} also ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, but ${bypassRoutes.length === 1 ? 'is' : 'are'} not listed in \`route\`. That traffic stays on stable until promotion.`,
     advice:
       formatRouteListAdvice(context, bypassRoutes) ??
@@ -293,7 +293,7 @@ export const bypassPathsCheck = defineRule({
     checkLoadBalancerBypass(context, report, services);
 
     const otherRoutes = findOtherRoutesToServices(context, unsplitServices);
-    const bypassRoutes = otherRoutes.filter((object) => !isSplitWithRoute(context, object));
+    const bypassRoutes = otherRoutes.filter((object) => !isImplicitlySplitRoute(context, object));
     const splitRoutes = otherRoutes.filter((object) => !bypassRoutes.includes(object) && !isNginxCanaryIngress(object));
     const bypassIngresses = bypassRoutes.filter(isIngress);
     const bypassCustomRoutes = bypassRoutes.filter((object) => !isIngress(object));

@@ -27,7 +27,11 @@ interface CanaryRegistration {
   readonly usesExistingCanary: boolean;
 }
 
-const getCanaryRegistration = (cache: ObjectCache, target: Target, service: string): CanaryRegistration | null => {
+const getCanaryConsulRegistration = (
+  cache: ObjectCache,
+  target: Target,
+  service: string,
+): CanaryRegistration | null => {
   const usesExistingCanary = getWorkloadKind(target).canary === 'borrowed';
   const version = usesExistingCanary ? 'canary' : 'stable';
   const deployment = findVersionDeployment(cache, target, version);
@@ -98,7 +102,7 @@ export const consulRegistrationCheck = defineRule({
   check: (context, report) => {
     const { cache, target } = context;
     if (target.router !== 'consul' || target.canaryService === null) return;
-    const registration = getCanaryRegistration(cache, target, target.canaryService);
+    const registration = getCanaryConsulRegistration(cache, target, target.canaryService);
     if (registration === null) return;
     checkConsulServiceAnnotations(report, registration);
     checkConsulServiceAccount(context, report, registration);

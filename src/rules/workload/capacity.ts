@@ -11,7 +11,7 @@ import type { Plan } from '../../model/plan.ts';
 import type { RuleContext } from '../../ports/rule.ts';
 import { formatResourceAmount } from '../../util/format.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
-import { computePeakDemand, getCanaryPodSpec, type PeakDemand } from '../../workloads/deployment/capacity.ts';
+import { computePeakPodsAndResources, getCanaryPodSpec, type PeakDemand } from '../../workloads/deployment/capacity.ts';
 import type { ResourceAmounts } from '../../workloads/deployment/read/pod-resources.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
@@ -143,7 +143,7 @@ export const capacityCheck = defineRule({
   check: (context, report, quotas) => {
     const { cache, plan } = context;
     if (plan === null) return;
-    const demand = computePeakDemand(cache, plan);
+    const demand = computePeakPodsAndResources(cache, plan);
     if (demand === null) return;
     for (const quota of quotas ?? []) checkResourceQuota(context, report, quota, demand);
     checkNodeCapacity(context, report, plan, demand);

@@ -4,7 +4,7 @@ import { listContainersAndSidecars, listObjectItems } from '../../kube/objects/p
 import type { Target } from '../../model/plan.ts';
 import { buildCanaryPodLabels } from '../../workloads/deployment/canary/copy.ts';
 import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
-import { computePeakDemand, getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';
+import { computePeakPodsAndResources, getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { parseKubeLabelSelector, resolveMaxUnavailableAndSurge } from '../../workloads/deployment/read/shape.ts';
 import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
@@ -30,7 +30,7 @@ const listCanaryHostPorts = (cache: ObjectCache, target: Target): readonly numbe
 const checkHostPortConflicts = ({ cache, target, plan }: CheckContext, report: ReportFinding): void => {
   const stable = findVersionDeployment(cache, target, 'stable');
   const ports = listCanaryHostPorts(cache, target);
-  const demand = plan === null ? null : computePeakDemand(cache, plan);
+  const demand = plan === null ? null : computePeakPodsAndResources(cache, plan);
   if (stable === null || demand === null || ports.length === 0) return;
   const pod = getCanaryPodSpec(cache, target, stable);
   // If `maxUnavailable` lets pods be missing, stable's update needs no extra nodes for surge pods.
@@ -90,7 +90,7 @@ const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'f
 const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, report: ReportFinding): void => {
   if (plan === null || !cache.lists.has(toCacheKey(ALL_NODES))) return;
   const stable = findVersionDeployment(cache, target, 'stable');
-  const demand = computePeakDemand(cache, plan);
+  const demand = computePeakPodsAndResources(cache, plan);
   const antiAffinityScope = detectAntiAffinityScope(cache, target);
   if (stable === null || demand === null || antiAffinityScope === null) return;
   const { unavailable, surge } = resolveMaxUnavailableAndSurge(stable);

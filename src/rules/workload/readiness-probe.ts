@@ -2,7 +2,7 @@ import { asBuiltInKind, type Container } from '../../kube/objects/built-in.ts';
 import { formatObjectRef, getCachedObject, type KubeObject } from '../../kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
 import { isRecord } from '../../util/shape.ts';
-import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
+import { buildDryRunCanaryPodRequest } from '../../workloads/deployment/canary/copy.ts';
 import {
   findVersionDeployment,
   getDeploymentRef,
@@ -18,7 +18,7 @@ import { defineRule } from '../define-rule.ts';
 const hasReadinessOrStartupProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
   isRecord(readinessProbe) || isRecord(startupProbe);
 
-const declaresPort = (container: Container, targetPort: unknown): boolean =>
+const containerDeclaresTargetPort = (container: Container, targetPort: unknown): boolean =>
   listObjectItems(container.ports).some(
     ({ name, containerPort }) => name === targetPort || containerPort === targetPort,
   );
@@ -31,7 +31,9 @@ const selectServingContainers = (containers: readonly Container[], service: Kube
   const targetPorts = listObjectItems(asBuiltInKind('Service', service).spec?.ports).map(
     ({ targetPort, port }) => targetPort ?? port,
   );
-  const servingContainers = containers.filter((container) => targetPorts.some((port) => declaresPort(container, port)));
+  const servingContainers = containers.filter((container) =>
+    targetPorts.some((port) => containerDeclaresTargetPort(container, port)),
+  );
   return servingContainers.length > 0 ? servingContainers : containers;
 };
 
@@ -45,7 +47,7 @@ export const readinessProbeCheck = defineRule({
     const stable = findVersionDeployment(cache, target, 'stable');
     const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
     if (stable === null || service === null) return;
-    const { containers } = getPodSpec(createSamplePod(stable, target).body);
+    const { containers } = getPodSpec(buildDryRunCanaryPodRequest(stable, target).body);
     const servingContainers = selectServingContainers(listObjectItems(containers), service);
     const [firstContainer] = servingContainers;
     if (firstContainer === undefined || servingContainers.some(hasReadinessOrStartupProbe)) return;

@@ -1,7 +1,7 @@
 import { listChangedPaths } from '../../kube/objects/changed-paths.ts';
 import { formatObjectRef, getCachedObject, type KubeObject } from '../../kube/objects/objects.ts';
 import { asRecord, type UnknownRecord } from '../../util/shape.ts';
-import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
+import { buildDryRunCanaryPodRequest } from '../../workloads/deployment/canary/copy.ts';
 import {
   findCurrentReplicaSet,
   findVersionDeployment,
@@ -32,7 +32,7 @@ const normalizeTokenVolumeName = (value: unknown): unknown =>
  * Fills in empty `volumes`, `volumeMounts` and `env` lists where a pod spec has none. An entry that an admission
  * webhook adds is then reported by its name, instead of as a whole new list.
  */
-const withDefaultEmptyLists = (spec: UnknownRecord): UnknownRecord => {
+const withDefaultVolumeAndEnvLists = (spec: UnknownRecord): UnknownRecord => {
   const withContainerLists = (containers: unknown) =>
     asRecordArray(containers).map((container) => ({ volumeMounts: [], env: [], ...container }));
   return {
@@ -48,7 +48,7 @@ const getComparablePodParts = (pod: UnknownRecord): PodParts => {
   return {
     annotations: normalizeTokenVolumeName(annotations ?? {}),
     labels: normalizeTokenVolumeName(labels ?? {}),
-    spec: normalizeTokenVolumeName(withDefaultEmptyLists(asRecord(pod['spec']))),
+    spec: normalizeTokenVolumeName(withDefaultVolumeAndEnvLists(asRecord(pod['spec']))),
   };
 };
 
@@ -83,7 +83,7 @@ const PER_POD_PATH = /^(spec\.(nodeName|hostname)|labels\.pod-template-hash|labe
 const getContainerNames = (spec: unknown): ReadonlySet<string> =>
   new Set(listPodSpecContainers(asRecord(spec)).map(({ name }) => name));
 
-const subtractNames = (names: ReadonlySet<string>, others: ReadonlySet<string>): readonly string[] =>
+const subtractContainerNames = (names: ReadonlySet<string>, others: ReadonlySet<string>): readonly string[] =>
   [...names].filter((name) => !others.has(name)).sort();
 
 interface PodComparison {
@@ -96,10 +96,10 @@ interface PodComparison {
   readonly pod: KubeObject | null;
 }
 
-const buildPodComparison = ({ cache, target }: CheckContext): PodComparison | null => {
+const collectPodsForAdmissionComparison = ({ cache, target }: CheckContext): PodComparison | null => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return null;
-  const sample = createSamplePod(stable, target);
+  const sample = buildDryRunCanaryPodRequest(stable, target);
   const admitted = getCachedObject(cache, sample.ref);
   if (admitted === null) return null;
   const replicaSetUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'stable'))?.metadata.uid ?? null;
@@ -116,7 +116,7 @@ const formatTruncatedList = (names: readonly string[]): string =>
     : `${names.slice(0, 10).map(toSanitizedLine).join(', ')} and ${names.length - 10} more`;
 
 const reportInjectedSidecars = ({ where, sent, admitted }: PodComparison, report: ReportFinding): void => {
-  const names = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const names = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
   if (names.length === 0) return;
   const verb = names.length === 1 ? 'is' : 'are';
   const message = `${formatTruncatedList(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
@@ -129,8 +129,11 @@ const reportInjectedSidecars = ({ where, sent, admitted }: PodComparison, report
  */
 const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodComparison, report: ReportFinding): void => {
   if (pod === null) return;
-  const canarySidecars = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
-  const stableSidecars = subtractNames(getContainerNames(pod['spec']), getContainerNames(stable.template['spec']));
+  const canarySidecars = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const stableSidecars = subtractContainerNames(
+    getContainerNames(pod['spec']),
+    getContainerNames(stable.template['spec']),
+  );
   const stableOnlyNames = stableSidecars.filter((name) => !canarySidecars.includes(name));
   const canaryOnlyNames = canarySidecars.filter((name) => !stableSidecars.includes(name));
   const advice = 'Check how the injector selects pods. Restart stable if its pods predate the injector.';
@@ -153,7 +156,7 @@ const checkCanaryOnlyMutations = (
   report: ReportFinding,
 ): void => {
   const stableChanges = new Set(pod === null ? [] : listAdmissionChanges(stable.template, pod));
-  const sidecarNames = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const sidecarNames = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
   const isInjected = (path: string): boolean => sidecarNames.some((name) => path.includes(`ontainers[${name}]`));
   const paths = listAdmissionChanges(sent, admitted).filter(
     (path) =>
@@ -169,7 +172,7 @@ const checkCanaryOnlyMutations = (
 export const sidecarsCheck = defineRule({
   name: 'sidecars',
   check: (context, report) => {
-    const comparison = buildPodComparison(context);
+    const comparison = collectPodsForAdmissionComparison(context);
     if (comparison === null) return;
     // Injected sidecars are listed only for `command: plan`, as information. A sidecar that both versions have is
     // harmless, and `checkSidecarMismatch` reports a sidecar that only one version has.

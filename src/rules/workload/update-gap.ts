@@ -6,9 +6,9 @@ import type { Finding } from '../../findings/finding.ts';
 import { formatObjectRef, type KubeObject } from '../../kube/objects/objects.ts';
 import type { Plan } from '../../model/plan.ts';
 import {
-  describeStableRequirement,
-  findReadyStableRequirement,
-  findStableTrafficCause,
+  describeRouterNeedForReadyStablePod,
+  findRouterNeedForReadyStablePod,
+  findWhyStableServesDuringUpdate,
   type StableTrafficCause,
 } from '../../model/serving.ts';
 import type { RuleContext } from '../../ports/rule.ts';
@@ -47,7 +47,7 @@ const describeMaxUnavailable = ({ replicas }: UpdateSettings): string =>
  * Describes how a rolling or Recreate update could leave the Deployment without a ready pod. Returns null if a ready
  * pod always remains, or if a RollingUpdate Deployment has no replicas.
  */
-const findAvailabilityGap = (update: UpdateSettings): AvailabilityGap | null => {
+const findUpdateStrategyDowntimeRisk = (update: UpdateSettings): AvailabilityGap | null => {
   if (usesRecreateStrategy(update))
     return {
       rule: 'strategy-recreate',
@@ -76,7 +76,7 @@ const hasSafeStrategyInManifest = ({ spec }: RuleContext, stable: Deployment): b
   const manifestDeployment = spec.manifest?.deployment;
   if (manifestDeployment === undefined || asRecord(manifestDeployment['spec'])['strategy'] === undefined) return false;
   const { strategy } = parseDeployment({ ...manifestDeployment, metadata: stable.object.metadata } as KubeObject);
-  return findAvailabilityGap({ strategy, replicas: stable.replicas }) === null;
+  return findUpdateStrategyDowntimeRisk({ strategy, replicas: stable.replicas }) === null;
 };
 
 const formatStrategyFixAdvice = (context: RuleContext, stable: Deployment, { fix }: AvailabilityGap): string => {
@@ -98,11 +98,11 @@ const TRAFFIC_CAUSES: Readonly<Record<StableTrafficCause, string>> = {
 /**
  * Explains why users would lose requests while stable has no ready pod. Returns null if the canary serves all of them.
  */
-const explainOutage = (plan: Plan): string | null => {
-  const cause = findStableTrafficCause(plan);
+const explainWhyStableUpdateDropsRequests = (plan: Plan): string | null => {
+  const cause = findWhyStableServesDuringUpdate(plan);
   if (cause !== null) return TRAFFIC_CAUSES[cause];
-  const requirement = findReadyStableRequirement(plan);
-  return requirement === null ? null : describeStableRequirement(requirement);
+  const requirement = findRouterNeedForReadyStablePod(plan);
+  return requirement === null ? null : describeRouterNeedForReadyStablePod(requirement);
 };
 
 /**
@@ -118,10 +118,10 @@ type GapConsequence = Pick<Finding, 'allow'> & { readonly text: string; readonly
  * accepts the finding. Because reports suggest that entry to the user, an entry that could cause an outage is chosen
  * only if the workflow already lists it.
  */
-const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly string[]): GapConsequence => {
+const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow: readonly string[]): GapConsequence => {
   const allowedEntry = [gap.allow, gap.rule].find((entry) => isListedInAllowInput(entry, allow));
   const acceptsDowntime = isListedInAllowInput(DOWNTIME_ALLOWANCE, allow) && canAcceptDowntime(plan);
-  const outage = explainOutage(plan);
+  const outage = explainWhyStableUpdateDropsRequests(plan);
   if (outage !== null) {
     const text = `${outage}. Users would lose requests until a new pod is ready.`;
     if (acceptsDowntime) return { text, allow: DOWNTIME_ALLOWANCE };
@@ -137,7 +137,7 @@ const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly 
   const requirement = plan.abilities.needsReadyStable;
   if (requirement != null)
     return {
-      text: `${describeStableRequirement(requirement)}. Pre-flight cannot read that setting.`,
+      text: `${describeRouterNeedForReadyStablePod(requirement)}. Pre-flight cannot read that setting.`,
       ...((allowedEntry !== undefined || acceptsDowntime) && { allow: entry }),
     };
   return {
@@ -151,7 +151,7 @@ const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly 
  * a last step of at least 50%, where the canary has as many pods as stable or more. A strategy with `maxSurge: 0` does
  * not qualify, because like Recreate it signals that the two versions must not run together.
  */
-const isCoveredByCanary = ({ abilities, steps }: Plan, update: UpdateSettings): boolean =>
+const canCanaryServeDuringStableUpdate = ({ abilities, steps }: Plan, update: UpdateSettings): boolean =>
   abilities.unit === 'pods' &&
   (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2 &&
   resolveMaxUnavailableAndSurge(update).surge > 0;
@@ -160,7 +160,7 @@ export const checkUpdateAvailability = (context: CheckContext, report: ReportFin
   const { plan, spec, target } = context;
   const { allow } = spec.surroundings;
   const update = getEffectiveUpdateSettings(context, stable);
-  const gap = findAvailabilityGap(update);
+  const gap = findUpdateStrategyDowntimeRisk(update);
   if (gap === null) return;
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const fix = formatStrategyFixAdvice(context, stable, gap);
@@ -173,12 +173,12 @@ export const checkUpdateAvailability = (context: CheckContext, report: ReportFin
     if (isCertain) report(gap.rule, { where, message: `${where} ${gap.problem}.`, advice: fix });
     return;
   }
-  if (isCoveredByCanary(plan, update)) {
+  if (canCanaryServeDuringStableUpdate(plan, update)) {
     const message = `${where} ${describeMaxUnavailable(update)}, so the canary's pods may be the only ones serving during promotion.`;
     report('strategy-canary-serves-alone', { where, message, advice: fix });
     return;
   }
-  const { text, advice, ...allowance } = assessGapConsequence(plan, gap, allow);
+  const { text, advice, ...allowance } = describeImpactOfStableDowntime(plan, gap, allow);
   report(gap.rule, {
     where,
     message: `${where} ${gap.problem}. ${text}`,

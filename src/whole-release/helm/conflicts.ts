@@ -8,7 +8,7 @@ import { mapInBatches } from '../../util/batches.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { createApiTimeoutSignal } from '../tasks/task.ts';
 import type { HelmCommand } from './command.ts';
-import { buildServerSideApply, withHelmReleaseMetadata } from './ownership.ts';
+import { buildHelmServerSideApplyRequest, withHelmReleaseMetadata } from './ownership.ts';
 
 export interface ApplyCandidate {
   readonly ref: ObjectRef;
@@ -27,7 +27,7 @@ export const findServerSideApplyConflicts = async (
 ): Promise<readonly (ApplyCandidate & { readonly conflicts: readonly FieldConflict[] })[]> => {
   if (has('--force-conflicts', '--force', '--force-replace')) return [];
   const results = await mapInBatches(candidates, async (candidate) => {
-    const request = buildServerSideApply(
+    const request = buildHelmServerSideApplyRequest(
       candidate.ref,
       withHelmReleaseMetadata(candidate.desired, release, namespace),
       false,

@@ -53,7 +53,7 @@ const listReleaseDocuments = (release: HelmRelease): readonly RenderedDocument[]
  * Finds the documents of `release` that contain a named object and whose text is not in `otherDocuments`. The result is
  * keyed by object id.
  */
-const findDifferingDocuments = async (
+const findDifferingRenderedDocuments = async (
   tools: Tools,
   release: HelmRelease,
   otherDocuments: readonly { readonly text: string }[],
@@ -92,8 +92,8 @@ export const findDocumentsWithGeneratedValues = async (
   release: HelmRelease,
   secondRender: HelmRelease,
 ): Promise<readonly GeneratedDocument[]> => {
-  const secondDocuments = await findDifferingDocuments(tools, secondRender, listReleaseDocuments(release));
-  const firstDocuments = await findDifferingDocuments(tools, release, listReleaseDocuments(secondRender));
+  const secondDocuments = await findDifferingRenderedDocuments(tools, secondRender, listReleaseDocuments(release));
+  const firstDocuments = await findDifferingRenderedDocuments(tools, release, listReleaseDocuments(secondRender));
   const generated: GeneratedDocument[] = [];
   for (const [id, { text, object }] of firstDocuments) {
     const secondObject = secondDocuments.get(id)?.object;
@@ -110,14 +110,14 @@ export const findDocumentsWithGeneratedValues = async (
  * Puts the saved documents that hold generated values, such as random passwords, into a later rendering of the chart.
  * Returns `release` itself if it already has the same content.
  */
-export const withGeneratedDocuments = async (
+export const restoreSavedDocumentsInHelmRelease = async (
   tools: Tools,
   release: HelmRelease,
   generated: readonly GeneratedDocument[],
 ): Promise<HelmRelease> => {
   if (generated.length === 0) return release;
   const replacements = new Map<string, string>();
-  for (const [id, { text, object }] of await findDifferingDocuments(tools, release, generated)) {
+  for (const [id, { text, object }] of await findDifferingRenderedDocuments(tools, release, generated)) {
     const keptText = generated.find((document) => document.id === id)?.text;
     if (
       keptText === undefined ||

@@ -32,17 +32,19 @@ export const isRevisionPending = (revision: Pick<HelmRevision, 'status'> | undef
   revision?.status.startsWith('pending') === true;
 
 /** Follows a chain of rollbacks to the install or upgrade that produced a revision's content. */
-const findOriginalRevision = (history: readonly HelmRevision[], revision: HelmRevision): number => {
+const traceRollbacksToOriginalRevision = (history: readonly HelmRevision[], revision: HelmRevision): number => {
   const { restores, number } = revision;
   if (restores === null || restores >= number) return number;
   const restoredRevision = history.find((candidate) => candidate.number === restores);
-  return restoredRevision === undefined ? restores : findOriginalRevision(history, restoredRevision);
+  return restoredRevision === undefined ? restores : traceRollbacksToOriginalRevision(history, restoredRevision);
 };
 
 /** Finds the most recent Helm revision that was live and whose content differs from the latest revision. */
 export const findHelmRollbackTarget = (history: readonly HelmRevision[]): HelmRevision | undefined => {
   const latest = history.at(-1);
   if (latest === undefined) return undefined;
-  const currentOrigin = findOriginalRevision(history, latest);
-  return history.findLast((revision) => revision.wasLive && findOriginalRevision(history, revision) !== currentOrigin);
+  const currentOrigin = traceRollbacksToOriginalRevision(history, latest);
+  return history.findLast(
+    (revision) => revision.wasLive && traceRollbacksToOriginalRevision(history, revision) !== currentOrigin,
+  );
 };

@@ -77,7 +77,7 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
  * Renders a chart without objects, so that Helm reads the user's values and prints them. The action does not read the
  * values itself, because only Helm knows its downloader plugins and merge rules.
  */
-const renderEmptyChart = (context: HelmContext, flags: readonly HelmFlag[]): AsyncHelmResult<unknown> =>
+const readHelmValuesViaEmptyChart = (context: HelmContext, flags: readonly HelmFlag[]): AsyncHelmResult<unknown> =>
   context.tools.withFolder(async (folder) => {
     folder.writeFile('values/Chart.yaml', 'apiVersion: v2\nname: values\nversion: 1.0.0\n');
     folder.writeFile('values/templates/NOTES.txt', `{{ range .Values.${FILES_KEY} }}{{ b64enc . }},{{ end }}`);
@@ -105,7 +105,7 @@ const fetchMergedValues = async (context: HelmContext): AsyncHelmResult<string |
     const localEntry = context.tools.readPath(path);
     if (localEntry?.kind === 'file') context.secrets.addValuesFile(Buffer.from(localEntry.content).toString());
   }
-  const release = await renderEmptyChart(context, flags);
+  const release = await readHelmValuesViaEmptyChart(context, flags);
   if (!release.ok) return release;
   const values = asRecord(asRecord(release.value)['config']);
   context.secrets.addValues(values);
@@ -118,7 +118,7 @@ const fetchMergedValues = async (context: HelmContext): AsyncHelmResult<string |
  */
 const SET_FILE_ASSIGNMENT = /((?:\\.|[^=\\])+)=(?:\{([^}]*)\}|((?:\\.|[^,\\])*))/gs;
 
-const mapSetFilePaths = (flags: readonly HelmFlag[], map: (path: string) => string): readonly HelmFlag[] => {
+const mapPathsInSetFileFlags = (flags: readonly HelmFlag[], map: (path: string) => string): readonly HelmFlag[] => {
   const mapAssignmentPaths = (
     assignment: string,
     key: string,
@@ -134,14 +134,14 @@ const mapSetFilePaths = (flags: readonly HelmFlag[], map: (path: string) => stri
   }));
 };
 
-const fetchSetFileContents = async (context: HelmContext): AsyncHelmResult<readonly Uint8Array[]> => {
+const readFilesNamedBySetFileFlags = async (context: HelmContext): AsyncHelmResult<readonly Uint8Array[]> => {
   const requests: HelmFlag[] = [];
-  mapSetFilePaths(context.command.flags, (path) => {
+  mapPathsInSetFileFlags(context.command.flags, (path) => {
     requests.push({ name: '--set-file', value: `${FILES_KEY}[${requests.length}]=${path}` });
     return path;
   });
   if (requests.length === 0) return ok([]);
-  const release = await renderEmptyChart(context, requests);
+  const release = await readHelmValuesViaEmptyChart(context, requests);
   if (!release.ok) return release;
   const notes = asString(asRecord(asRecord(release.value)['info'])['notes']) ?? '';
   const files = notes.split(',', requests.length).map((content) => Buffer.from(content, 'base64'));
@@ -155,7 +155,7 @@ export const fetchHelmInputs = async (context: HelmContext): AsyncHelmResult<Hel
     return problem(buildHelmArgumentsFinding('The command names no chart', 'Write `upgrade --install RELEASE CHART`'));
   const values = await fetchMergedValues(context);
   if (!values.ok) return values;
-  const files = await fetchSetFileContents(context);
+  const files = await readFilesNamedBySetFileFlags(context);
   if (!files.ok) return files;
   const chart = await fetchChartArchive(context, reference);
   if (!chart.ok) return chart;
@@ -179,7 +179,7 @@ export const writeHelmInputs = (
 ): { readonly chart: string; readonly flags: readonly HelmFlag[] } => {
   const files = [...inputs.files];
   const keptFlags = omitHelmFlags(flags, [...HELM_GLOBAL_FLAGS, ...DOWNLOAD_FLAGS, '--dependency-update', '--values']);
-  const flagsWithCopies = mapSetFilePaths(keptFlags, () =>
+  const flagsWithCopies = mapPathsInSetFileFlags(keptFlags, () =>
     folder.writeSecret(files.shift() ?? '').replace(/[\\,]/g, '\\$&'),
   );
   const values = inputs.values === null ? [] : [{ name: '--values', value: folder.writeSecret(inputs.values) }];

@@ -17,7 +17,7 @@ import {
   getObjectAnnotation,
   withAddedAnnotations,
 } from '../objects/apply.ts';
-import { threeWayMerge, toFieldSkeleton, withoutServerSetFields } from '../objects/merge.ts';
+import { reduceObjectToFieldNames, threeWayMerge, withoutServerSetFields } from '../objects/merge.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 
 /** Helm uses the name of its binary as its field manager. */
@@ -48,7 +48,11 @@ export const withHelmReleaseMetadata = (object: KubeObject, release: string, nam
 };
 
 /** Builds the same server-side apply request that Helm 4 sends for an object. */
-export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForced: boolean): WriteRequest => ({
+export const buildHelmServerSideApplyRequest = (
+  ref: ObjectRef,
+  object: KubeObject,
+  isForced: boolean,
+): WriteRequest => ({
   verb: 'patch',
   ref,
   contentType: 'application/apply-patch+yaml',
@@ -64,7 +68,7 @@ export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForce
 export const WRITTEN_FIELDS_ANNOTATION = `${ANNOTATION_PREFIX}written-fields`;
 
 export const serializeFieldNames = (object: KubeObject): string =>
-  JSON.stringify(toFieldSkeleton(withStringDataEncoded(object)));
+  JSON.stringify(reduceObjectToFieldNames(withStringDataEncoded(object)));
 
 const mergeIntoLiveObject = (desired: KubeObject, live: KubeObject): KubeObject => {
   const writtenFields = parseJsonObject(getObjectAnnotation(live, WRITTEN_FIELDS_ANNOTATION) ?? '');
@@ -76,7 +80,7 @@ const mergeIntoLiveObject = (desired: KubeObject, live: KubeObject): KubeObject 
 /**
  * Builds the request that creates or updates an object under Helm's field manager. Returns null if no update is needed.
  */
-export const buildWriteAsHelm = (
+export const buildWriteRequestAsHelmFieldManager = (
   ref: ObjectRef,
   desired: KubeObject,
   live: KubeObject | null,
@@ -84,7 +88,7 @@ export const buildWriteAsHelm = (
 ): WriteRequest | null => {
   // `stringData` is converted to `data`, because a server-side apply never removes a key that was set through
   // `stringData`.
-  if (isServerSide) return buildServerSideApply(ref, withStringDataEncoded(desired), live !== null);
+  if (isServerSide) return buildHelmServerSideApplyRequest(ref, withStringDataEncoded(desired), live !== null);
   const request =
     live === null
       ? buildCreateObjectRequest(ref, desired)
@@ -101,7 +105,7 @@ const wasCreatedBeforeCanary = (live: KubeObject): boolean =>
 
 /**
  * Lists the `managedFields` managers under which the action's own writes to this object are recorded.
- * `buildFieldHandOverPatch` removes those managers.
+ * `buildPatchToRemoveOwnFieldManager` removes those managers.
  */
 const listOwnFieldManagers = (live: KubeObject): readonly string[] =>
   wasCreatedBeforeCanary(live) ? [OWN_FIELD_MANAGER, UNKNOWN_MANAGER] : [OWN_FIELD_MANAGER];
@@ -122,7 +126,7 @@ export const needsManagedFieldsRepair = (live: KubeObject): boolean => {
  * Builds a patch that removes the action from the object's field managers. Returns null if there is nothing to remove
  * or repair.
  */
-export const buildFieldHandOverPatch = (ref: ObjectRef, live: KubeObject): WriteRequest | null => {
+export const buildPatchToRemoveOwnFieldManager = (ref: ObjectRef, live: KubeObject): WriteRequest | null => {
   const { managedFields = [], resourceVersion = '' } = live.metadata;
   const otherManagers = managedFields.filter(({ manager = '' }) => !listOwnFieldManagers(live).includes(manager));
   if (otherManagers.length === managedFields.length && !needsManagedFieldsRepair(live)) return null;

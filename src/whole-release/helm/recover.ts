@@ -81,7 +81,7 @@ const mayHelmBeRunning = async (
   return now - lastBusyAt < HELM_EXIT_GRACE_MS && now - startedAt < timeoutMs + HELM_EXIT_GRACE_MS;
 };
 
-const toRecoveryFailure = (
+const toHelmRevisionRecoveryFailure = (
   revisionRef: RevisionRef,
   storage: string,
   { kind, message }: CallProblem,
@@ -110,7 +110,7 @@ export const recoverPendingRevision = async (
   const { cluster } = application;
   const storedRevision = await readStoredHelmRevision(cluster, revisionRef, createApiTimeoutSignal());
   if (storedRevision.kind === 'missing') return { kind: 'settled', revision: null };
-  if (storedRevision.kind !== 'ok') return toRecoveryFailure(revisionRef, 'Secret', storedRevision);
+  if (storedRevision.kind !== 'ok') return toHelmRevisionRecoveryFailure(revisionRef, 'Secret', storedRevision);
   if (!isRevisionPending(storedRevision.value) || !isStartedByAction(storedRevision.value))
     return { kind: 'settled', revision: storedRevision.value };
   const name = `revision ${revisionRef.revision} of the Helm release ${revisionRef.release}`;
@@ -123,7 +123,8 @@ export const recoverPendingRevision = async (
   const request = buildMarkRevisionFailedRequest(storedRevision.value, revisionRef.release);
   const markResult = await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
   if (markResult.kind === 'conflict') return waitingResult;
-  if (markResult.kind !== 'ok') return toRecoveryFailure(revisionRef, storedRevision.value.ref.kind, markResult);
+  if (markResult.kind !== 'ok')
+    return toHelmRevisionRecoveryFailure(revisionRef, storedRevision.value.ref.kind, markResult);
   log(
     `An interrupted run left ${name} in ${storedRevision.value.status}. Marked it as failed, so that Helm accepts the next upgrade`,
   );

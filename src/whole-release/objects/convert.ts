@@ -35,7 +35,7 @@ const UNUSABLE_KUBECONFIG = JSON.stringify({
  * silently ignore the rest. Only a map that starts in the first column is safe, because it ends only at a document
  * marker or a directive. An indented map, or a map in braces, can end anywhere.
  */
-const wouldToolsReadWholeDocument = (document: string): boolean => {
+const wouldKubectlAndHelmReadWholeDocument = (document: string): boolean => {
   const body = document.replace(/^---(?=\s)/, '');
   const firstLine = /^(?![ \t]*(?:#|$)).*/m.exec(body)?.[0] ?? '';
   return /^[\w"']/.test(firstLine) && !/^(?:---|%|\.\.\.)/m.test(body.trimEnd().replace(/\n\.\.\.$/, ''));
@@ -44,7 +44,7 @@ const wouldToolsReadWholeDocument = (document: string): boolean => {
 /** Converts a YAML document to JSON. Returns null if the tool is not installed or rejects the document. */
 type YamlConverter = (folder: PrivateFolder, document: string) => Promise<string | null>;
 
-const convertWithKubectl: YamlConverter = async (folder, document) => {
+const convertYamlToJsonWithKubectl: YamlConverter = async (folder, document) => {
   const args = [
     'patch',
     '--local',
@@ -72,7 +72,7 @@ const hasUnsafeInteger = (value: unknown): boolean => {
  * Helm's `fromYaml` function uses the same parser as kubectl:
  * https://github.com/helm/helm/blob/v3.19.0/pkg/engine/funcs.go
  */
-const convertWithHelm: YamlConverter = async (folder, document) => {
+const convertYamlToJsonWithHelm: YamlConverter = async (folder, document) => {
   folder.writeFile('chart/Chart.yaml', 'apiVersion: v2\nname: convert\nversion: 1.0.0\n');
   folder.writeFile(
     'chart/templates/json.yaml',
@@ -95,10 +95,10 @@ const convertWithHelm: YamlConverter = async (folder, document) => {
  * True if a YAML document that the built-in parser rejected can safely be passed to kubectl or Helm. A document with
  * many aliases cannot, because neither tool limits how many bytes aliases expand to.
  */
-const canToolsConvertDocument = ({ kind, source }: ManifestParseError): boolean =>
+const canKubectlOrHelmConvertDocument = ({ kind, source }: ManifestParseError): boolean =>
   kind === 'invalid' &&
   source.format === 'yaml' &&
-  wouldToolsReadWholeDocument(source.text) &&
+  wouldKubectlAndHelmReadWholeDocument(source.text) &&
   source.text.length * estimateMaxAliasExpansion(source.text) <=
     MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
 
@@ -106,7 +106,7 @@ const canToolsConvertDocument = ({ kind, source }: ManifestParseError): boolean 
  * Uses kubectl or Helm to convert each YAML document that the built-in parser rejects. Stops at the first document that
  * neither tool can convert, because the whole file then fails anyway.
  */
-export const convertRejectedDocuments = async (
+export const convertUnparsedYamlWithKubectlOrHelm = async (
   tools: Tools,
   text: string,
   options: ReadOptions = {},
@@ -114,12 +114,12 @@ export const convertRejectedDocuments = async (
   const conversions = new Map<string, string>();
   for (const document of readManifestDocuments(text, options)) {
     if (document.ok || conversions.has(document.problem.source.text)) continue;
-    if (!canToolsConvertDocument(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
+    if (!canKubectlOrHelmConvertDocument(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
     const yaml = document.problem.source.text;
     const json = await tools.withFolder(async (folder) => {
-      const kubectlJson = await convertWithKubectl(folder, yaml);
+      const kubectlJson = await convertYamlToJsonWithKubectl(folder, yaml);
       if (kubectlJson !== null) return kubectlJson;
-      return convertWithHelm(folder, yaml);
+      return convertYamlToJsonWithHelm(folder, yaml);
     });
     if (json === null) break;
     conversions.set(yaml, json);
@@ -138,6 +138,6 @@ export const readManifestObjects = async (
 ): Promise<Result<readonly KubeObject[], string>> => {
   const parsed = parseKubeObjects(file, text, options);
   if (parsed.ok) return parsed;
-  const conversions = await convertRejectedDocuments(tools, text, options);
+  const conversions = await convertUnparsedYamlWithKubectlOrHelm(tools, text, options);
   return conversions.size === 0 ? parsed : parseKubeObjects(file, text, { ...options, conversions });
 };

@@ -143,12 +143,15 @@ const MERGE_KEY_NAMES: ReadonlySet<string> = new Set([...MERGE_KEYS.values(), 'p
  * Reduces an object to its field names: every value becomes 0, except the merge keys of list items, such as `name`. As
  * `lastApplied` in a three-way merge, the result removes the same fields as the full object would.
  */
-export const toFieldSkeleton = (value: unknown, isListItem = false): unknown => {
-  if (Array.isArray(value)) return value.map((item) => toFieldSkeleton(item, true));
+export const reduceObjectToFieldNames = (value: unknown, isListItem = false): unknown => {
+  if (Array.isArray(value)) return value.map((item) => reduceObjectToFieldNames(item, true));
   if (!isRecord(value)) return 0;
   const entries = Object.entries(value);
   return Object.fromEntries(
-    entries.map(([key, child]) => [key, isListItem && MERGE_KEY_NAMES.has(key) ? child : toFieldSkeleton(child)]),
+    entries.map(([key, child]) => [
+      key,
+      isListItem && MERGE_KEY_NAMES.has(key) ? child : reduceObjectToFieldNames(child),
+    ]),
   );
 };
 

@@ -53,7 +53,7 @@ export const wasChangedByRelease = (live: KubeObject, digest: string): boolean =
  * Reads the version that an object had before a release, from the object's annotation. Returns null if that release
  * saved no readable version. The annotation is trusted, because anyone who can edit it can also edit the object.
  */
-export const readPreviousVersion = (live: KubeObject, { digest, key }: RecordKey): KubeObject | null => {
+export const readPreviousObjectFromAnnotation = (live: KubeObject, { digest, key }: RecordKey): KubeObject | null => {
   const name = findPreviousVersionAnnotation(live, digest);
   if (name === undefined) return null;
   try {

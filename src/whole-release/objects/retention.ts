@@ -1,5 +1,5 @@
 // Pure functions that decide which objects of a release must never be deleted, because they may hold user data.
-import { isSameConfigMapOrSecret, listConfigNames } from '../../kube/objects/config-names.ts';
+import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
 import { getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
@@ -68,7 +68,7 @@ export const isHookRetainedOnRollback = (hook: KubeObject): boolean =>
  * True for a StatefulSet whose PersistentVolumeClaims are deleted with it:
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
  */
-export const deletesClaimsWhenDeleted = ({ kind, spec }: KubeObject): boolean =>
+export const isStatefulSetThatDeletesItsPvcs = ({ kind, spec }: KubeObject): boolean =>
   kind === 'StatefulSet' &&
   asRecord(asRecord(spec)['persistentVolumeClaimRetentionPolicy'])['whenDeleted'] === 'Delete' &&
   asArray(asRecord(spec)['volumeClaimTemplates']).length > 0;
@@ -82,14 +82,16 @@ const workloadDependsOn = (workload: KubeObject, object: KubeObject): boolean =>
   if (kind === 'Service')
     return serviceSelectsWorkload(object, workload) || asRecord(workload['spec'])['serviceName'] === metadata.name;
   if (kind === 'ServiceAccount') return podSpec['serviceAccountName'] === metadata.name;
-  return listConfigNames(podSpec).some((config) => isSameConfigMapOrSecret(config, { kind, name: metadata.name }));
+  return listReferencedConfigMapsAndSecrets(podSpec).some((config) =>
+    isSameConfigMapOrSecret(config, { kind, name: metadata.name }),
+  );
 };
 
 /**
  * Takes the live objects that `helm rollback` would delete, and selects those that must be kept, along with the objects
  * that their pods depend on.
  */
-export const selectObjectsToRetain = (objects: readonly KubeObject[]): readonly KubeObject[] => {
+export const selectObjectsToKeepOnHelmRollback = (objects: readonly KubeObject[]): readonly KubeObject[] => {
   const retainedObjects = objects.filter(
     (object) =>
       !isStatelessKind(object) ||

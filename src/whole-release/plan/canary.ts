@@ -52,7 +52,7 @@ const selectImagesForStable = (
  * Adds the Helm chart's objects and Deployment to the rollout's configuration. Pre-flight uses them to determine which
  * version serves users during the promotion, and which update strategy stable will use.
  */
-const buildSpecWithChart = (
+const addHelmChartToRolloutSpec = (
   { application, namespace, spec }: PlanningContext,
   { plan, items }: ApplicationPlan,
 ): Spec => {
@@ -72,9 +72,12 @@ const buildSpecWithChart = (
  * Builds the configuration with which pre-flight plans the canary. Returns null for a first release or if stable's pods
  * do not change, because there is then nothing for a canary to test.
  */
-export const buildCanarySpec = (planning: PlanningContext, applicationPlan: ApplicationPlan): Spec | null => {
+export const buildRolloutSpecFromReleasePlan = (
+  planning: PlanningContext,
+  applicationPlan: ApplicationPlan,
+): Spec | null => {
   const { rolloutId, namespace } = planning;
-  const spec = buildSpecWithChart(planning, applicationPlan);
+  const spec = addHelmChartToRolloutSpec(planning, applicationPlan);
   const { plan, main } = applicationPlan;
   if (plan.isFirst === true || !plan.changes.some(({ when }) => when === 'canary')) return null;
   if (plan.undoes !== undefined) return spec;
@@ -104,7 +107,7 @@ const findGeneratedSecretName = ({ kind, metadata, spec }: KubeObject): unknown 
  * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
  * hooks, ServiceAccounts and PriorityClasses.
  */
-export const overlayPlannedObjects = (cluster: Cluster, { items, plan }: ApplicationPlan): Cluster => {
+export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, { items, plan }: ApplicationPlan): Cluster => {
   const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
     items.find(
       (item) =>
@@ -161,7 +164,7 @@ export const overlayPlannedObjects = (cluster: Cluster, { items, plan }: Applica
  */
 const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
 
-export const addApplicationToPreflight = (
+export const addReleasePlanToPreflightResult = (
   preflightResult: PreflightResult,
   { spec }: PlanningContext,
   applicationPlan: ApplicationPlan,

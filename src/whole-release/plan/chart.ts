@@ -16,7 +16,11 @@ import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
 import type { HelmRelease } from '../helm/release.ts';
 import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../objects/apply.ts';
 import { threeWayMerge } from '../objects/merge.ts';
-import { hasKeepResourcePolicy, isHookRetainedOnRollback, selectObjectsToRetain } from '../objects/retention.ts';
+import {
+  hasKeepResourcePolicy,
+  isHookRetainedOnRollback,
+  selectObjectsToKeepOnHelmRollback,
+} from '../objects/retention.ts';
 import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
 import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
@@ -174,7 +178,7 @@ export const planHelmDeletions = async (
   const retainedObjects =
     helm?.rollbackTo === undefined
       ? existingObjects.filter(hasKeepResourcePolicy)
-      : selectObjectsToRetain(existingObjects);
+      : selectObjectsToKeepOnHelmRollback(existingObjects);
   const deleted: ObjectRef[] = [];
   const keptRefs: ObjectRef[] = [];
   for (const { ref, answer } of results) {

@@ -23,7 +23,7 @@ import {
   buildObjectErrorFinding,
   buildObjectPermission,
   buildUnknownKindFinding,
-  createObjectLocator,
+  createObjectRefResolver,
   dryRunPlannedObjects,
   type ObjectLocator,
   type PlannedObject,
@@ -31,11 +31,11 @@ import {
   withNameAndNamespace,
 } from './compare.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
-import { listPlanPermissions } from './permissions.ts';
+import { listPermissionsForPlannedChanges } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { type Deletions, planPruning } from './prune.ts';
 
-export const buildPlannedStableRef = ({ namespace, spec }: PlanningContext): ObjectRef =>
+export const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
   createObjectRef(DEPLOYMENT, namespace, spec.deployment);
 
 const checkReleaseContainsDeployment = (
@@ -43,7 +43,7 @@ const checkReleaseContainsDeployment = (
   { via, undoes, rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
 ): readonly Finding[] => {
-  const { name, namespace } = buildPlannedStableRef(planning);
+  const { name, namespace } = buildStableDeploymentRefForPlanning(planning);
   const deployments = refs.filter(({ kind }) => kind === 'Deployment');
   const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
   if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace))
@@ -116,13 +116,13 @@ const planObjectDeletions = async (
  * Resolves each object of the release to its API resource, reads the live objects, checks the RBAC permissions, and
  * dry-runs the changes.
  */
-export const compareWithCluster = async (
+export const compareReleaseObjectsWithCluster = async (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
 ): Promise<ResultOrFindings<ClusterComparison>> => {
   const { application, namespace, signal, stable } = planning;
   const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
-  const locate = await createObjectLocator(planning, [...releaseObjects, ...(desiredRelease.installed ?? [])]);
+  const locate = await createObjectRefResolver(planning, [...releaseObjects, ...(desiredRelease.installed ?? [])]);
   if (!locate.ok) return locate;
   const unknownKindFindings = releaseObjects
     .filter((object) => locate.value(object) === null)
@@ -135,7 +135,8 @@ export const compareWithCluster = async (
   ];
   if (findings.length > 0) return problem(findings);
 
-  const resolveObjectRef = (object: KubeObject): ObjectRef => locate.value(object) ?? buildPlannedStableRef(planning);
+  const resolveObjectRef = (object: KubeObject): ObjectRef =>
+    locate.value(object) ?? buildStableDeploymentRefForPlanning(planning);
   // If an object is listed twice, the last definition wins.
   const objectsByKey = new Map(
     desiredRelease.objects.map((object) => [
@@ -153,7 +154,7 @@ export const compareWithCluster = async (
     .filter(({ answer }) => answer.kind === 'forbidden')
     .map(({ ref }) => buildObjectPermission(ref, ['get', 'create', 'patch']));
   const neededPermissions = [
-    ...listPlanPermissions(planning, desiredRelease, {
+    ...listPermissionsForPlannedChanges(planning, desiredRelease, {
       items: readResult.items,
       deleted: deletions.ok ? deletions.value.deleted : [],
       migrations,

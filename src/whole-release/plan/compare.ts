@@ -61,7 +61,7 @@ const listKindsDefinedByCrds = (objects: readonly KubeObject[]): readonly Served
       }));
     });
 
-export const createObjectLocator = async (
+export const createObjectRefResolver = async (
   {
     application: { cluster },
     namespace,

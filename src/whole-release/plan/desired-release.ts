@@ -12,9 +12,9 @@ import {
 import { readReleaseRecord } from '../objects/record.ts';
 import type { ResultOrFindings } from '../source.ts';
 import { readDesiredHelmRelease } from './chart.ts';
-import { buildFollowersRelease } from './followers.ts';
+import { buildImageUpdateForOtherWorkloads } from './followers.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { buildRollbackFromRecord } from './rollback.ts';
+import { buildRollbackFromLastReleaseRecord } from './rollback.ts';
 
 const isFromUnpromotedRelease = (live: KubeObject): boolean =>
   getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
@@ -32,7 +32,7 @@ export const loadDesiredRelease = async (
   if (spec.command === 'rollback') {
     const record = readReleaseRecord(stable);
     if (record === null) return ok(null);
-    if (record.via !== 'helm') return buildRollbackFromRecord(planning, record);
+    if (record.via !== 'helm') return buildRollbackFromLastReleaseRecord(planning, record);
     const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
     const advice = `Add \`helm: upgrade ${release}\` to this step`;
     return problem([
@@ -46,6 +46,6 @@ export const loadDesiredRelease = async (
   }
   const source = await application.loadSource(namespace);
   if (!source.ok) return source;
-  if (!spec.application?.apply.length) return buildFollowersRelease(planning, source.value);
+  if (!spec.application?.apply.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
   return ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease });
 };

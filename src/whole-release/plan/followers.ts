@@ -20,12 +20,12 @@ import {
 import { concatResultLists, type ReleaseSource, type ResultOrFindings } from '../source.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 
-const findFollowerKind = (word: string): ResourceKind | undefined =>
+const findWorkloadKindByAlias = (word: string): ResourceKind | undefined =>
   FOLLOWER_KINDS.find(({ kind, plural, short }) =>
     [kind.toLowerCase(), plural, short].includes(word.toLowerCase().replace(/\.(?:apps|batch)$/, '')),
   );
 
-const findFollowerWorkloads = async (
+const findWorkloadsInFollowersInput = async (
   { application, spec, namespace, signal }: PlanningContext,
   text: string,
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
@@ -40,7 +40,7 @@ const findFollowerWorkloads = async (
   const runsReleasedImage = (workload: KubeObject): boolean => matchImagesByRepository(workload, images).length > 0;
   const readNamedFollower = async (entry: string): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const [word = '', name = ''] = entry.split('/');
-    const kind = findFollowerKind(word);
+    const kind = findWorkloadKindByAlias(word);
     if (kind === undefined || name === '')
       return createFollowerError(
         `"${entry}" is not a Deployment, StatefulSet, DaemonSet or CronJob`,
@@ -81,12 +81,12 @@ const findFollowerWorkloads = async (
 export const mergeImagesOnly: DesiredRelease['merge'] = (desired, live) =>
   withWorkloadImages(live, listWorkloadImages(desired));
 
-export const buildFollowersRelease = async (
+export const buildImageUpdateForOtherWorkloads = async (
   planning: PlanningContext,
   source: ReleaseSource,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
   const text = planning.application.spec?.followers ?? null;
-  const followers = text === null ? ok([]) : await findFollowerWorkloads(planning, text);
+  const followers = text === null ? ok([]) : await findWorkloadsInFollowersInput(planning, text);
   if (!followers.ok) return followers;
   const images = planning.spec.images.map(({ image }) => image);
   const objects = followers.value.map((workload) =>

@@ -1,5 +1,5 @@
 // Pure functions that decide when each change is applied, and which ConfigMaps and Secrets are copied for the canary.
-import { isSameConfigMapOrSecret, listConfigNames } from '../../kube/objects/config-names.ts';
+import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import { getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ApplicationChange, ConfigCopy } from '../../model/application.ts';
@@ -81,7 +81,7 @@ const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObj
   );
 };
 
-const shouldApplyLast = ({ routeKinds }: OrderingInput, { ref }: PlannedObject): boolean =>
+const isAutoscalerOrRouteObject = ({ routeKinds }: OrderingInput, { ref }: PlannedObject): boolean =>
   AUTOSCALER_KINDS.includes(ref.kind) ||
   routeKinds.some((kind) => kind.kind === ref.kind && getApiGroup(kind) === getApiGroup(ref));
 
@@ -89,13 +89,15 @@ const serializeConfigData = (config: KubeObject): string =>
   toCanonicalJson([config['data'] ?? {}, config['binaryData'] ?? {}]);
 
 const workloadReadsConfig = (workload: KubeObject | null, { ref }: PlannedObject): boolean =>
-  listConfigNames(getWorkloadPodSpec(workload)).some((config) => isSameConfigMapOrSecret(config, ref));
+  listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(workload)).some((config) =>
+    isSameConfigMapOrSecret(config, ref),
+  );
 
 /**
  * Lists a release's changes in the order in which they are applied. The Deployment that gets the canary is not
  * included.
  */
-export const orderApplicationChanges = (
+export const orderReleaseObjectChanges = (
   ordering: OrderingInput,
 ): { readonly changes: readonly ApplicationChange[]; readonly copies: readonly ConfigCopy[] } => {
   const { items, main, stable, isLeftOver, namespace, migrations, rolloutId } = ordering;
@@ -118,7 +120,7 @@ export const orderApplicationChanges = (
   const chooseApplyPhase = (item: PlannedObject): ApplicationChange['when'] => {
     if (earlyItems.includes(item)) return 'before';
     if (changedConfig.includes(item) && workloadReadsConfig(main, item)) return 'canary';
-    return shouldApplyLast(ordering, item) ? 'last' : 'after';
+    return isAutoscalerOrRouteObject(ordering, item) ? 'last' : 'after';
   };
   const writes = items
     .filter((item) => item.request !== null || earlyItems.includes(item))

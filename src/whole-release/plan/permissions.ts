@@ -17,7 +17,7 @@ import type { PlannedMigration } from '../../model/application.ts';
 import { mayOwnVolumeClaims } from '../objects/retention.ts';
 import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
 import { VOLUME_CLAIM } from '../tasks/delete.ts';
-import { buildObjectPermission, createObjectLocator, type PlannedObject } from './compare.ts';
+import { buildObjectPermission, createObjectRefResolver, type PlannedObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { PRUNED_KINDS } from './prune.ts';
 
@@ -59,16 +59,16 @@ const COMMON_CHART_KINDS: readonly NamespacedKind[] = [
  * Lists the namespaced kinds in the chart or manifests, or returns null if those cannot be loaded. Cluster-scoped kinds
  * are left out because a Role cannot grant them.
  */
-const listNamespacedKinds = async (planning: PlanningContext): Promise<readonly NamespacedKind[] | null> => {
+const listNamespacedKindsInRelease = async (planning: PlanningContext): Promise<readonly NamespacedKind[] | null> => {
   const source = await planning.application.loadSource(planning.namespace);
   if (!source.ok) return null;
   const objects = [...source.value.objects, ...source.value.migrations.map(({ object }) => object)];
-  const locate = await createObjectLocator(planning, objects);
+  const locate = await createObjectRefResolver(planning, objects);
   if (!locate.ok) return null;
   return objects.flatMap((object) => locate.value(object) ?? []).filter(({ namespace }) => namespace !== '');
 };
 
-const listFollowerPermissions = (text: string | null): readonly Permission[] => {
+const listPermissionsForFollowersInput = (text: string | null): readonly Permission[] => {
   if (text === null) return [];
   const words = text.split(/[\s,]+/).map((entry) => entry.split('/')[0]?.toLowerCase().split('.')[0]);
   const namedKinds = FOLLOWER_KINDS.filter(({ kind, plural, short }) =>
@@ -84,9 +84,9 @@ const listFollowerPermissions = (text: string | null): readonly Permission[] => 
 
 /**
  * Lists, by kind, the RBAC permissions that any release of this chart or these manifests may need. Unlike
- * `listPlanPermissions`, this works without access to the cluster's objects.
+ * `listPermissionsForPlannedChanges`, this works without access to the cluster's objects.
  */
-export const listApplicationPermissions = async (planning: PlanningContext): Promise<readonly Permission[]> => {
+export const listPermissionsForReleaseKinds = async (planning: PlanningContext): Promise<readonly Permission[]> => {
   const { application, namespace } = planning;
   if (application.spec === undefined) return [];
   const { followers, prune } = application.spec;
@@ -94,7 +94,7 @@ export const listApplicationPermissions = async (planning: PlanningContext): Pro
   const waitsForWorkloads = helm?.ok === true && helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
   const verbs = [...WRITE_VERBS];
   if (waitsForWorkloads) verbs.push('list', 'watch');
-  const kinds = await listNamespacedKinds(planning);
+  const kinds = await listNamespacedKindsInRelease(planning);
 
   const permissions: Permission[] = [];
   if (helm !== null)
@@ -125,7 +125,7 @@ export const listApplicationPermissions = async (planning: PlanningContext): Pro
   }
   if (application.spec.apply.length > 0) permissions.push(ROLLBACK_KEY_PERMISSION);
   if (prune !== null || kinds?.some(mayOwnVolumeClaims)) permissions.push(LIST_CLAIMS_PERMISSION);
-  permissions.push(...listFollowerPermissions(followers));
+  permissions.push(...listPermissionsForFollowersInput(followers));
   return permissions;
 };
 
@@ -171,7 +171,7 @@ interface PlannedObjects {
 }
 
 /** Lists the RBAC permissions needed for the changes of one planned release. */
-export const listPlanPermissions = (
+export const listPermissionsForPlannedChanges = (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
   { items, deleted, migrations, refs }: PlannedObjects,

@@ -1,7 +1,7 @@
 // Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
 // cluster.
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import { isSameConfigMapOrSecret, listConfigNames } from '../../kube/objects/config-names.ts';
+import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import { type KubeObject, type Permission, type ResourceKind, toCacheKey } from '../../kube/objects/objects.ts';
 import {
   type ApplicationChange,
@@ -13,10 +13,14 @@ import { ok, problem } from '../../util/units.ts';
 import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
 import { getWorkloadPodSpec, isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
-import { buildPlannedStableRef, type ClusterComparison, compareWithCluster } from './cluster-comparison.ts';
+import {
+  buildStableDeploymentRefForPlanning,
+  type ClusterComparison,
+  compareReleaseObjectsWithCluster,
+} from './cluster-comparison.ts';
 import type { PlannedObject } from './compare.ts';
 import { loadDesiredRelease } from './desired-release.ts';
-import { orderApplicationChanges } from './order.ts';
+import { orderReleaseObjectChanges } from './order.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { buildRollbackIncompleteFinding } from './rollback.ts';
 
@@ -44,7 +48,9 @@ const checkHooksReplacingStableConfig = (
       ({ ref, when, replaces }) =>
         when === 'before' &&
         replaces &&
-        listConfigNames(getWorkloadPodSpec(stable)).some((config) => isSameConfigMapOrSecret(config, ref)),
+        listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(stable)).some((config) =>
+          isSameConfigMapOrSecret(config, ref),
+        ),
     )
     .map(({ ref }) =>
       createFinding(
@@ -69,7 +75,7 @@ const hasNewPodVersion = (
     return computePodTemplateDigest(main.live) !== computePodTemplateDigest(main.next);
   }
   const isStableDeploymentChange = ({ ref }: Pick<ApplicationChange, 'ref'>): boolean =>
-    toCacheKey(ref) === toCacheKey(buildPlannedStableRef(planning));
+    toCacheKey(ref) === toCacheKey(buildStableDeploymentRefForPlanning(planning));
   return (
     readReleaseRecord(planning.stable)?.changes.some(
       (change) => isStableDeploymentChange(change) && change.when === 'canary',
@@ -77,7 +83,7 @@ const hasNewPodVersion = (
   );
 };
 
-const assembleApplicationPlan = (
+const buildReleasePlanFromClusterDiff = (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
   comparison: ClusterComparison,
@@ -89,11 +95,11 @@ const assembleApplicationPlan = (
   // If the last release ended before its workloads were ready, this release waits for them again, even if it changes
   // nothing.
   const isRetry = record !== null && record.isComplete !== true && spec.command !== 'rollback';
-  const ref = buildPlannedStableRef(planning);
+  const ref = buildStableDeploymentRefForPlanning(planning);
   const main = comparison.items.find((item) => toCacheKey(item.ref) === toCacheKey(ref));
   const otherItems = comparison.items.filter((item) => item !== main);
   const configReaders = via === 'helm' ? [] : desiredRelease.migrations.map(({ object }) => object);
-  const ordering = orderApplicationChanges({
+  const ordering = orderReleaseObjectChanges({
     items: otherItems,
     main: main?.next ?? stable,
     stable,
@@ -167,16 +173,16 @@ const assembleApplicationPlan = (
  * Plans the changes to all objects of a Helm chart, of the manifests, or of the `followers` input. Returns null for an
  * ordinary rollback that affects only stable.
  */
-export const planApplication = async (
+export const planMultiObjectRelease = async (
   planning: PlanningContext,
   routeKinds: readonly ResourceKind[],
 ): Promise<ResultOrFindings<ApplicationPlan | null>> => {
   const desiredResult = await loadDesiredRelease(planning);
   if (!desiredResult.ok) return desiredResult;
   if (desiredResult.value === null) return ok(null);
-  const comparison = await compareWithCluster(planning, desiredResult.value);
+  const comparison = await compareReleaseObjectsWithCluster(planning, desiredResult.value);
   if (!comparison.ok) return comparison;
-  const applicationPlan = assembleApplicationPlan(planning, desiredResult.value, comparison.value, routeKinds);
+  const applicationPlan = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds);
   const { changes, migrations, copies } = applicationPlan.plan;
   if (changes.length <= MAX_APPLICATION_CHANGES && Math.max(migrations.length, copies.length) <= 200)
     return ok(applicationPlan);

@@ -55,7 +55,7 @@ export const isObjectPrunable = (live: KubeObject): boolean =>
   (live.metadata.ownerReferences ?? []).length === 0 &&
   KUBECTL_PRUNABLE_KINDS.some(({ apiVersion, kind }) => apiVersion === live.apiVersion && kind === live.kind);
 
-const buildPruneKeepsFinding = (reason: string, refs: readonly ObjectRef[]): Finding =>
+const buildObjectNotPrunedFinding = (reason: string, refs: readonly ObjectRef[]): Finding =>
   createFinding(
     'prune-keeps-object',
     'prune',
@@ -111,5 +111,8 @@ export const planPruning = async (
     }
   }
   if (errors.length > 0) return problem(errors);
-  return ok({ deleted, warnings: [...keptByReason].map(([reason, refs]) => buildPruneKeepsFinding(reason, refs)) });
+  return ok({
+    deleted,
+    warnings: [...keptByReason].map(([reason, refs]) => buildObjectNotPrunedFinding(reason, refs)),
+  });
 };

@@ -13,9 +13,9 @@ import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
 import { readLastAppliedConfig, simulateKubectlApply } from '../objects/apply.ts';
-import { readPreviousVersion } from '../objects/previous.ts';
+import { readPreviousObjectFromAnnotation } from '../objects/previous.ts';
 import { computeReleaseDigest, type ResultOrFindings } from '../source.ts';
-import { readRollbackKey } from '../tasks/rollback-key.ts';
+import { readRollbackEncryptionKeySecret } from '../tasks/rollback-key.ts';
 import { isSameKubeObject } from './compare.ts';
 import { mergeImagesOnly } from './followers.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
@@ -23,11 +23,11 @@ import type { DesiredRelease, PlanningContext } from './planning.ts';
 export const buildRollbackIncompleteFinding = (skippedAction: string, advice: string): Finding =>
   createFinding('rollback-incomplete', 'command', `The rollback does not ${skippedAction}`, advice);
 
-export const buildRollbackFromRecord = async (
+export const buildRollbackFromLastReleaseRecord = async (
   { application: { cluster }, spec, namespace, rolloutId, signal }: PlanningContext,
   record: ReleaseRecord,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
-  const key = await readRollbackKey(cluster, createObjectRef(DEPLOYMENT, namespace, spec.deployment));
+  const key = await readRollbackEncryptionKeySecret(cluster, createObjectRef(DEPLOYMENT, namespace, spec.deployment));
   if (key.kind !== 'ok') return problem([toApiErrorFinding(key, 'the rollback key', cluster.server)]);
   const updatedChanges = record.changes.filter(({ action }) => action === 'update' || action === 'restart');
   const reads = await mapInBatches(updatedChanges, async (change) => ({
@@ -45,7 +45,7 @@ export const buildRollbackFromRecord = async (
   for (const { ref, action, answer } of reads) {
     let previous: KubeObject | null = null;
     if (answer.kind === 'ok') {
-      previous = readPreviousVersion(answer.value, { digest: record.digest, key: key.value });
+      previous = readPreviousObjectFromAnnotation(answer.value, { digest: record.digest, key: key.value });
       if (previous === null && action === 'restart') previous = readLastAppliedConfig(answer.value);
     }
     if (previous !== null) objects.push(previous);

@@ -23,12 +23,12 @@ import {
   withLastAppliedAnnotation,
 } from '../objects/apply.ts';
 import { threeWayMerge } from '../objects/merge.ts';
-import { readPreviousVersion } from '../objects/previous.ts';
+import { readPreviousObjectFromAnnotation } from '../objects/previous.ts';
 import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import { deleteObjectIfSafe } from './delete.ts';
-import { buildApplyRequest, loadDesiredObjectGetter } from './objects.ts';
-import { findMatchingHelmClient, findObjectByRef } from './release-files.ts';
-import { loadRollbackKey } from './rollback-key.ts';
+import { buildApplyRequest, createDesiredManifestLookup } from './objects.ts';
+import { findHelmClientForPlannedRelease, findObjectByRef } from './release-files.ts';
+import { loadRollbackEncryptionKey } from './rollback-key.ts';
 import {
   buildTaskKey,
   createTaskFailure,
@@ -43,7 +43,7 @@ import {
  * Deletes the canary's copy of a ConfigMap or Secret, but only if its metadata shows that the action created it for
  * this rollout. The name comes from the saved state, which is not trusted to choose objects for deletion.
  */
-export const buildDeleteCopyTask = (context: TaskContext, ref: ObjectRef): Task => {
+export const buildDeleteTemporaryConfigTask = (context: TaskContext, ref: ObjectRef): Task => {
   const isCopyOfThisRollout = (live: KubeObject): boolean =>
     getObjectAnnotation(live, CREATED_BY_ANNOTATION) === context.rolloutId &&
     live.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
@@ -55,7 +55,7 @@ export const buildDeleteCopyTask = (context: TaskContext, ref: ObjectRef): Task 
   };
 };
 
-export const buildConfigRef = ({ stable }: TaskContext, kind: ConfigCopy['kind'], name: string): ObjectRef =>
+export const buildConfigMapOrSecretRef = ({ stable }: TaskContext, kind: ConfigCopy['kind'], name: string): ObjectRef =>
   createObjectRef(kind === 'Secret' ? SECRET : CONFIG_MAP, stable.namespace, name);
 
 const pickConfigContent = ({ data, binaryData, stringData, type }: KubeObject): UnknownRecord => ({
@@ -70,8 +70,8 @@ const pickConfigContent = ({ data, binaryData, stringData, type }: KubeObject): 
  * annotation, so that a workflow job without the manifest files can apply it at promotion.
  */
 export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, copy }: ConfigCopy): Task => {
-  const original = buildConfigRef(context, kind, name);
-  const ref = buildConfigRef(context, kind, copy);
+  const original = buildConfigMapOrSecretRef(context, kind, name);
+  const ref = buildConfigMapOrSecretRef(context, kind, copy);
   const buildConfigCopy = (
     desired: KubeObject,
     live: KubeObject | null,
@@ -99,9 +99,9 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
   };
   const createConfigCopy = async (): Promise<TaskResult> => {
     const revision = context.plan.helm?.revision ?? 0;
-    const helm = revision === 0 ? null : findMatchingHelmClient(context);
+    const helm = revision === 0 ? null : findHelmClientForPlannedRelease(context);
     const installed = helm === null ? null : await context.application.readRevision(helm, revision);
-    const getDesiredObject = await loadDesiredObjectGetter(context, original);
+    const getDesiredObject = await createDesiredManifestLookup(context, original);
     if (!getDesiredObject.ok) return getDesiredObject.problem;
     const live = await readLiveObject(context, original);
     if (!live.ok) return live.problem;
@@ -119,15 +119,15 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
 };
 
 export const buildPromoteConfigCopyTask = (context: TaskContext, { kind, name, copy }: ConfigCopy): Task => {
-  const ref = buildConfigRef(context, kind, name);
+  const ref = buildConfigMapOrSecretRef(context, kind, name);
   const applyCopyToOriginal = async (): Promise<TaskResult> => {
-    const liveCopy = await readLiveObject(context, buildConfigRef(context, kind, copy));
+    const liveCopy = await readLiveObject(context, buildConfigMapOrSecretRef(context, kind, copy));
     if (!liveCopy.ok) return liveCopy.problem;
     const isOwnCopy = getObjectAnnotation(liveCopy.value, CREATED_BY_ANNOTATION) === context.rolloutId;
     const desired = isOwnCopy ? readLastAppliedConfig(liveCopy.value) : null;
     if (desired === null)
       return createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
-    const key = await loadRollbackKey(context);
+    const key = await loadRollbackEncryptionKey(context);
     if (!key.ok) return key.problem;
     return writeWithConflictRetry(
       context,
@@ -146,15 +146,16 @@ export const buildPromoteConfigCopyTask = (context: TaskContext, { kind, name, c
 };
 
 export const buildRevertConfigTask = (context: TaskContext, { kind, name }: ConfigCopy, wasPromoted: boolean): Task => {
-  const ref = buildConfigRef(context, kind, name);
+  const ref = buildConfigMapOrSecretRef(context, kind, name);
   const note = `${formatObjectName(ref)} keeps its new content. To restore it, apply the earlier manifest`;
   return {
     key: buildTaskKey('revert', ref),
     run: async () => {
-      const key = await loadRollbackKey(context);
+      const key = await loadRollbackEncryptionKey(context);
       if (!key.ok) return key.problem;
       return writeWithConflictRetry(context, ref, (live) => {
-        const previous = live && readPreviousVersion(live, { digest: context.plan.digest, key: key.value });
+        const previous =
+          live && readPreviousObjectFromAnnotation(live, { digest: context.plan.digest, key: key.value });
         if (live === null || previous === null) return wasPromoted ? { kind: 'done', note } : null;
         return buildMergePatchRequest(ref, live, simulateKubectlApply(previous, live));
       });

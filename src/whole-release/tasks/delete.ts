@@ -12,10 +12,10 @@ import {
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Application } from '../application.ts';
 import {
-  deletesClaimsWhenDeleted,
   hasActiveJobs,
   hasKeepResourcePolicy,
   isDataHoldingKind,
+  isStatefulSetThatDeletesItsPvcs,
   mayOwnVolumeClaims,
 } from '../objects/retention.ts';
 import { formatObjectName } from '../plan/compare.ts';
@@ -86,14 +86,14 @@ export const findReasonToKeepObject = async (application: Application, live: Kub
   }
   if (isDataHoldingKind(live)) return 'it may hold data';
   if (hasKeepResourcePolicy(live)) return 'it is marked `helm.sh/resource-policy: keep`';
-  const isOwner = deletesClaimsWhenDeleted(live) || (await ownsVolumeClaim(application.cluster, live));
+  const isOwner = isStatefulSetThatDeletesItsPvcs(live) || (await ownsVolumeClaim(application.cluster, live));
   if (isOwner === true) return 'its volume claims would be deleted with it';
   if (isOwner === null && mayOwnVolumeClaims(live) && live.kind !== 'StatefulSet')
     return 'it may own volume claims, which these credentials cannot list';
   return null;
 };
 
-const buildJobSafeDeleteRequest = (ref: ObjectRef, live: KubeObject): WriteRequest =>
+const buildDeleteRequestSparingActiveJobs = (ref: ObjectRef, live: KubeObject): WriteRequest =>
   // A CronJob with running Jobs is deleted with the `Orphan` policy, so that those Jobs can finish.
   buildDeleteRequest(ref, live, hasActiveJobs(live) ? 'Orphan' : 'Background');
 
@@ -132,7 +132,7 @@ export const deleteObjectIfSafe = (
         if (reason !== null)
           return { kind: 'done', note: `${formatObjectName(ref)} was not deleted, because ${reason}` };
       }
-      return buildJobSafeDeleteRequest(ref, live);
+      return buildDeleteRequestSparingActiveJobs(ref, live);
     },
     `${verb} ${formatObjectName(ref)}`,
   );

@@ -5,7 +5,7 @@ import type { ApplicationChange } from '../../model/application.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
 import {
-  buildWriteAsHelm,
+  buildWriteRequestAsHelmFieldManager,
   HELM_RELEASE_NAME_ANNOTATION,
   serializeFieldNames,
   WRITTEN_FIELDS_ANNOTATION,
@@ -49,7 +49,10 @@ const MAX_FIELDS_LENGTH = 64 * 1024;
 const MAX_OBJECTS_IN_COMMAND = 50;
 
 /** Adds the metadata that makes Helm or kubectl treat the object as its own. */
-export const withReleaseOwnership = ({ plan: { helm, via }, stable }: TaskContext, object: KubeObject): KubeObject => {
+export const withHelmOrKubectlOwnershipMetadata = (
+  { plan: { helm, via }, stable }: TaskContext,
+  object: KubeObject,
+): KubeObject => {
   if (helm !== undefined) return withHelmReleaseMetadata(object, helm.release, stable.namespace);
   return via === 'apply' ? withLastAppliedAnnotation(object) : object;
 };
@@ -87,7 +90,12 @@ const writeObjectLikeHelm = async (
   const { helm } = context.plan;
   const buildWriteRequest = (live: KubeObject | null): WriteRequest | null => {
     if (live !== null && action !== 'update') return null;
-    return buildWriteAsHelm(ref, withReleaseOwnership(context, desired), live, helm?.isServerSide === true);
+    return buildWriteRequestAsHelmFieldManager(
+      ref,
+      withHelmOrKubectlOwnershipMetadata(context, desired),
+      live,
+      helm?.isServerSide === true,
+    );
   };
   const writeResult = await writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
   if (writeResult.kind !== 'done') return writeResult;
@@ -122,7 +130,7 @@ export const buildCreateBeforeCanaryTask = (context: TaskContext, change: Applic
  * Removes the action's annotations from an object that was created before the canary. This runs after the promotion,
  * when the object becomes a regular part of the release.
  */
-export const buildMarkReleasedTask = (context: TaskContext, { ref }: ApplicationChange): Task => ({
+export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }: ApplicationChange): Task => ({
   key: buildTaskKey('release', ref),
   run: () =>
     writeWithConflictRetry(context, ref, (live) => {
@@ -167,7 +175,10 @@ export const formatObjectNames = (refs: readonly ObjectRef[]): string => {
  * Reports the new objects that remain after a rollback. No deletion is suggested if stable was deployed manually in the
  * meantime, because it may use them.
  */
-export const buildReportLeftoversTask = (context: TaskContext, changes: readonly ApplicationChange[]): Task => ({
+export const buildReportObjectsLeftByRollbackTask = (
+  context: TaskContext,
+  changes: readonly ApplicationChange[],
+): Task => ({
   key: 'report-early-objects',
   run: async () => {
     const stable = await readLiveObject(context, context.stable);

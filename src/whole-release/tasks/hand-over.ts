@@ -6,7 +6,11 @@ import type { Cluster } from '../../ports/cluster.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
-import { buildFieldHandOverPatch, needsManagedFieldsRepair, selectRemainingFieldConflicts } from '../helm/ownership.ts';
+import {
+  buildPatchToRemoveOwnFieldManager,
+  needsManagedFieldsRepair,
+  selectRemainingFieldConflicts,
+} from '../helm/ownership.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
@@ -22,13 +26,13 @@ import {
 } from './task.ts';
 
 const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
-  writeWithConflictRetry(context, ref, (live) => live && buildFieldHandOverPatch(ref, live));
+  writeWithConflictRetry(context, ref, (live) => live && buildPatchToRemoveOwnFieldManager(ref, live));
 
 /**
  * Removes the action from an object's field managers. Otherwise Helm 4 would hit a conflict on any field that the
  * action set last, even if the original value was restored.
  */
-export const buildFieldHandOverTask = (context: TaskContext, ref: ObjectRef, step: string): Task => ({
+export const buildRemoveOwnFieldManagerTask = (context: TaskContext, ref: ObjectRef, step: string): Task => ({
   key: buildTaskKey(`disown-${step}`, ref),
   title: `remove the field manager ${OWN_FIELD_MANAGER} from ${formatObjectName(ref)}`,
   run: () => handFieldsOverToHelm(context, ref),
@@ -81,7 +85,7 @@ export const repairFieldManagers = async (
 ): Promise<void> => {
   await mapInBatches(items, async ({ ref, live }) => {
     if (live === null || !needsManagedFieldsRepair(live)) return;
-    const request = buildFieldHandOverPatch(ref, live);
+    const request = buildPatchToRemoveOwnFieldManager(ref, live);
     if (request === null) return;
     const result = await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
     if (result.kind === 'ok')

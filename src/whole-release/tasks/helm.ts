@@ -9,21 +9,21 @@ import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/te
 import type { InstalledRevision } from '../application.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { DEFAULT_HELM_TIMEOUT_MS, ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
-import { withGeneratedDocuments } from '../helm/generated.ts';
+import { restoreSavedDocumentsInHelmRelease } from '../helm/generated.ts';
 import type { HelmRevision } from '../helm/history.ts';
 import type { RenderedManifests } from '../helm/post-renderer.ts';
 import type { AsyncHelmResult } from '../helm/program.ts';
 import { isRevisionStartedByThisAction, recoverOwnPendingRevision } from '../helm/recover.ts';
 import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
 import { CONFIG_VERSION_ANNOTATION, HELM_REVISION_ANNOTATION } from '../objects/record.ts';
-import { isHookRetainedOnRollback, selectObjectsToRetain } from '../objects/retention.ts';
+import { isHookRetainedOnRollback, selectObjectsToKeepOnHelmRollback } from '../objects/retention.ts';
 import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { listManifestObjects, type ReleaseSource } from '../source.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
-import { findMatchingHelmClient, loadReleaseSource } from './release-files.ts';
+import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
 import {
   createTaskFailure,
   readLiveObject,
@@ -139,7 +139,10 @@ const annotateStableAndRunHelm = async (
  * Returns the reason to skip Helm's rollback hooks, or null if they can run. Helm deletes a hook's existing object
  * before recreating it, even with `helm.sh/resource-policy: keep`, which could lose data or stop a running Job.
  */
-const explainSkippedHooks = async (context: TaskContext, hooks: readonly LiveObject[]): Promise<string | null> => {
+const findReasonToSkipRollbackHooks = async (
+  context: TaskContext,
+  hooks: readonly LiveObject[],
+): Promise<string | null> => {
   for (const { ref, live } of hooks) {
     const reason = isHookRetainedOnRollback(live)
       ? 'it may hold data'
@@ -174,7 +177,7 @@ const runHelmRollbackWithRetry = async (
   const restoredObjects = await readLiveObjectsExcept(context, targetContent.objects, currentContent.objects);
   if (!restoredObjects.ok) return restoredObjects.problem;
 
-  const note = await explainSkippedHooks(context, hooks.value);
+  const note = await findReasonToSkipRollbackHooks(context, hooks.value);
   const logLine = `Running helm rollback ${helm.command.release} ${target}`;
   const invokeHelmRollback = (): AsyncHelmResult<null> => helm.rollback(target, note === null);
   let result = await annotateStableAndRunHelm(context, latest + 1, logLine, invokeHelmRollback);
@@ -199,7 +202,7 @@ const rollBackHelmRelease = async (
   const droppedObjects = await readLiveObjectsExcept(context, current.value.objects, target.value.objects);
   if (!droppedObjects.ok) return droppedObjects.problem;
 
-  const retainedObjects = selectObjectsToRetain(droppedObjects.value.map(({ live }) => live));
+  const retainedObjects = selectObjectsToKeepOnHelmRollback(droppedObjects.value.map(({ live }) => live));
   const keptRefs = droppedObjects.value
     .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
     .map(({ ref }) => ref);
@@ -213,7 +216,7 @@ const rollBackHelmRelease = async (
  * Renders the chart with the random values, such as passwords, that it generated during planning. Returns null if no
  * substitution is needed, because Helm's own rendering already has those values.
  */
-const renderWithGeneratedValues = async (
+const renderChartWithSavedGeneratedValues = async (
   context: TaskContext,
   helm: HelmClient,
   { chart }: ReleaseSource,
@@ -222,7 +225,11 @@ const renderWithGeneratedValues = async (
   const renderResult = await helm.render(chart.isInstall);
   if (!renderResult.ok) return renderResult;
   if (renderResult.value === null) return ok(null);
-  const release = await withGeneratedDocuments(context.application.tools, renderResult.value, chart.generated);
+  const release = await restoreSavedDocumentsInHelmRelease(
+    context.application.tools,
+    renderResult.value,
+    chart.generated,
+  );
   if (release === renderResult.value) return ok(null);
   return ok({
     manifest: release.manifest,
@@ -245,7 +252,7 @@ const upgradeHelmRelease = async (
   const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
   const invokeHelmUpgrade = (): Promise<TaskResult> =>
     annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
-      const rendering = await renderWithGeneratedValues(context, helm, source.value);
+      const rendering = await renderChartWithSavedGeneratedValues(context, helm, source.value);
       return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
     });
   if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
@@ -262,7 +269,7 @@ const upgradeHelmRelease = async (
 };
 
 /** Runs the planned `helm upgrade` or `helm rollback`, unless an earlier run of this rollout has completed it. */
-const deployPlannedRevision = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
+const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
   const { rollbackTo, release } = helmPlan;
   const isTargetRevisionDeployed = (revision: HelmRevision | null): boolean =>
     revision?.status === 'deployed' && revision.restores === (rollbackTo ?? null);
@@ -271,7 +278,7 @@ const deployPlannedRevision = async (context: TaskContext, helmPlan: HelmPlan): 
   const { ownRevision, stable } = earlierRun.value;
   if (isTargetRevisionDeployed(ownRevision)) return TASK_DONE;
 
-  const helm = findMatchingHelmClient(context);
+  const helm = findHelmClientForPlannedRelease(context);
   if (helm === null) {
     const text = `The run ended before Helm had finished, and this job has no \`helm\` input for ${release}. Run the workflow again`;
     return createTaskFailure('promote-failed', text);
@@ -294,7 +301,7 @@ const deployPlannedRevision = async (context: TaskContext, helmPlan: HelmPlan): 
 };
 
 const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
-  const result = await deployPlannedRevision(context, helmPlan);
+  const result = await runPlannedHelmUpgradeOrRollback(context, helmPlan);
   return result.kind === 'failed' ? classifyHelmFailure(context, result.reason.text) : result;
 };
 
@@ -338,7 +345,7 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   const { stable } = earlierRun.value;
   if (!wasHelmStartedSincePlan(stable, helmPlan)) return TASK_DONE;
 
-  const helm = findMatchingHelmClient(context);
+  const helm = findHelmClientForPlannedRelease(context);
   if (helm === null)
     return createTaskFailure(
       'promote-failed',

@@ -11,7 +11,7 @@ import {
   withoutAnnotationKeys,
 } from '../objects/apply.ts';
 import { HELM_RESOURCE_POLICY_ANNOTATION } from '../objects/retention.ts';
-import { createObjectLocator, isSameKubeObject } from '../plan/compare.ts';
+import { createObjectRefResolver, isSameKubeObject } from '../plan/compare.ts';
 import {
   buildTaskKey,
   createApiTimeoutSignal,
@@ -41,7 +41,7 @@ export const readLiveObjectsExcept = async (
   const selectedObjects = objects.filter(
     (object) => !excludedObjects.some((other) => isSameKubeObject(stable.namespace, object, other)),
   );
-  const locate = await createObjectLocator(
+  const locate = await createObjectRefResolver(
     { application, namespace: stable.namespace, rolloutId, signal: createApiTimeoutSignal() },
     selectedObjects,
   );

@@ -7,7 +7,7 @@ import type { PlannedMigration } from '../../model/application.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
-import { buildWriteAsHelm } from '../helm/ownership.ts';
+import { buildWriteRequestAsHelmFieldManager } from '../helm/ownership.ts';
 import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
@@ -19,7 +19,7 @@ import { getWorkloadPodSpec, isJobKind, withWorkloadPodSpec } from '../objects/w
 import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import type { SourceMigration } from '../source.ts';
 import { deleteObjectIfSafe, findReasonToKeepObject } from './delete.ts';
-import { withReleaseOwnership } from './early-objects.ts';
+import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { isJobOrPod, type RunState, readMigrationRunState } from './job-state.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { loadReleaseSource } from './release-files.ts';
@@ -60,7 +60,7 @@ const buildMigrationManifest = (
 ): KubeObject => {
   const baseObject =
     origin === 'release'
-      ? withReleaseOwnership(context, withNameAndNamespace(object, ref))
+      ? withHelmOrKubectlOwnershipMetadata(context, withNameAndNamespace(object, ref))
       : withNameAndNamespace(object, ref);
   const annotatedObject = withAddedAnnotations(baseObject, {
     [MIGRATION_ANNOTATION]: mark,
@@ -90,9 +90,9 @@ const buildMigrationWriteRequest = (
 ): WriteRequest | null =>
   isJobOrPod(ref)
     ? buildCreateObjectRequest(ref, manifest)
-    : buildWriteAsHelm(ref, manifest, live, context.plan.helm?.isServerSide === true);
+    : buildWriteRequestAsHelmFieldManager(ref, manifest, live, context.plan.helm?.isServerSide === true);
 
-const waitOrTimeOut = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
+const buildMigrationWaitOrTimeoutResult = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
   elapsedMs < limitMs
     ? { kind: 'waiting', why }
     : createTaskFailure('migration-failed', `Timed out waiting for ${why}`);
@@ -119,7 +119,7 @@ const checkExistingMigrationRun = async (
   if (belongsToMigration(live, migration) && (isThisRollout || run.state === 'passed' || run.isRunning))
     return TASK_DONE;
   if (run.isRunning)
-    return waitOrTimeOut(
+    return buildMigrationWaitOrTimeoutResult(
       migration.timeoutMs ?? context.readyMs,
       elapsedMs,
       `the earlier ${formatObjectName(ref)}, which is still running`,
@@ -142,7 +142,11 @@ const startMigration = async (
   const { ref, index, replaces } = migration;
   const name = formatObjectName(ref);
   const waitForEarlierDeletion = (): TaskResult =>
-    waitOrTimeOut(migration.timeoutMs ?? context.readyMs, elapsedMs, `the deletion of the earlier ${name}`);
+    buildMigrationWaitOrTimeoutResult(
+      migration.timeoutMs ?? context.readyMs,
+      elapsedMs,
+      `the deletion of the earlier ${name}`,
+    );
 
   // An object with the migration's name may exist from an earlier release. It may have to finish first, or be kept
   // because it holds data.
@@ -251,18 +255,23 @@ export const buildAwaitEarlierHooksTask = (context: TaskContext, timeoutMs: Ms):
     for (const { ref, live } of hooks.value) {
       const { isRunning } = await readMigrationRunState(context.application, live);
       if (isRunning)
-        return waitOrTimeOut(timeoutMs, elapsedMs, `the earlier ${formatObjectName(ref)}, which is still running`);
+        return buildMigrationWaitOrTimeoutResult(
+          timeoutMs,
+          elapsedMs,
+          `the earlier ${formatObjectName(ref)}, which is still running`,
+        );
     }
     return TASK_DONE;
   },
 });
 
-export const buildMigrationStartKey = ({ ref, when }: PlannedMigration): string => buildTaskKey(`start-${when}`, ref);
+export const buildStartMigrationTaskKey = ({ ref, when }: PlannedMigration): string =>
+  buildTaskKey(`start-${when}`, ref);
 
 export const listMigrationTasks = (context: TaskContext, migration: PlannedMigration): readonly Task[] => {
   const { ref, when } = migration;
   const startTask: Task = {
-    key: buildMigrationStartKey(migration),
+    key: buildStartMigrationTaskKey(migration),
     title: `run ${ref.kind} ${ref.name}`,
     isSavedFirst: true,
     run: (elapsedMs) => startMigration(context, migration, elapsedMs),

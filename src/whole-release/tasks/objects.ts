@@ -12,14 +12,22 @@ import {
   withLastAppliedAnnotation,
 } from '../objects/apply.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
-import { readPreviousVersion, wasChangedByRelease, withPreviousVersionAnnotation } from '../objects/previous.ts';
+import {
+  readPreviousObjectFromAnnotation,
+  wasChangedByRelease,
+  withPreviousVersionAnnotation,
+} from '../objects/previous.ts';
 import { CONFIG_VERSION_ANNOTATION, RELEASE_RECORD_ANNOTATION } from '../objects/record.ts';
 import { listWorkloadImages, withPodTemplateAnnotation, withWorkloadImages } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { isObjectPrunable } from '../plan/prune.ts';
 import { deleteObjectIfSafe } from './delete.ts';
-import { describeMissingFiles, findMatchingReleaseSource, loadReleaseObject } from './release-files.ts';
-import { loadRollbackKey } from './rollback-key.ts';
+import {
+  describeMissingChartOrManifests,
+  loadChartOrManifestsMatchingPlan,
+  loadReleaseObject,
+} from './release-files.ts';
+import { loadRollbackEncryptionKey } from './rollback-key.ts';
 import {
   buildTaskKey,
   createApiTimeoutSignal,
@@ -37,15 +45,15 @@ import {
  * content comes from the release's files. For a rollback, it comes from the previous version that is saved in the live
  * object's annotation.
  */
-export const loadDesiredObjectGetter = async (
+export const createDesiredManifestLookup = async (
   context: TaskContext,
   ref: ObjectRef,
 ): Promise<TaskInput<(live: KubeObject | null) => KubeObject | null>> => {
   const { undoes } = context.plan;
   if (undoes !== undefined) {
-    const key = await loadRollbackKey(context);
+    const key = await loadRollbackEncryptionKey(context);
     if (!key.ok) return key;
-    return ok((live) => live && readPreviousVersion(live, { digest: undoes, key: key.value }));
+    return ok((live) => live && readPreviousObjectFromAnnotation(live, { digest: undoes, key: key.value }));
   }
   const object = await loadReleaseObject(context, ref);
   if (!object.ok) return object;
@@ -80,7 +88,7 @@ const serializeFirstReleaseRecord = ({ plan: { via, digest } }: TaskContext): st
   JSON.stringify({ via, digest, isFirst: true, changes: [], migrations: [] } satisfies ReleaseRecord);
 
 /** Builds a partial object that has only the images of `live`, nested as its kind requires. */
-const buildImagesOnlySpec = (live: KubeObject): UnknownRecord => {
+const buildWorkloadSpecWithOnlyImages = (live: KubeObject): UnknownRecord => {
   const containers = listWorkloadImages(live).map(({ container, image }) => ({ name: container, image }));
   const template = { spec: { containers } };
   return { spec: live.kind === 'CronJob' ? { jobTemplate: { spec: { template } } } : { template } };
@@ -93,8 +101,8 @@ const buildImagesOnlySpec = (live: KubeObject): UnknownRecord => {
 const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
   const { cluster, spec } = context.application;
   const selector = spec?.prune ?? null;
-  if (selector === null || (await findMatchingReleaseSource(context)) === null)
-    return createTaskFailure('release-incomplete', describeMissingFiles(context));
+  if (selector === null || (await loadChartOrManifestsMatchingPlan(context)) === null)
+    return createTaskFailure('release-incomplete', describeMissingChartOrManifests(context));
   // The object's labels may have changed since planning, so the API server evaluates the `prune` selector again. The
   // object is deleted only if it still has the labels that this query returned.
   const listResult = await cluster.list(
@@ -136,13 +144,16 @@ const applyPlannedChange = async (
       return buildMergePatchRequest(
         ref,
         live,
-        withPreviousVersionAnnotation(next, live, buildImagesOnlySpec(live), { digest: plan.digest, key: null }),
+        withPreviousVersionAnnotation(next, live, buildWorkloadSpecWithOnlyImages(live), {
+          digest: plan.digest,
+          key: null,
+        }),
       );
     });
 
-  const getDesiredObject = await loadDesiredObjectGetter(context, ref);
+  const getDesiredObject = await createDesiredManifestLookup(context, ref);
   if (!getDesiredObject.ok) return getDesiredObject.problem;
-  const key = await loadRollbackKey(context);
+  const key = await loadRollbackEncryptionKey(context);
   if (!key.ok) return key.problem;
   return writeAndLogChange((live) => {
     const isUndone = live !== null && plan.undoes !== undefined && wasChangedByRelease(live, plan.digest);

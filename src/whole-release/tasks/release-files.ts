@@ -25,14 +25,14 @@ type ReleaseContext = Pick<TaskContext, 'application' | 'plan' | 'stable'>;
 
 const MAX_GENERATED_BYTES = 64 * 1024 * 1024;
 
-export const describeMissingFiles = ({ plan }: Pick<TaskContext, 'plan'>): string =>
+export const describeMissingChartOrManifests = ({ plan }: Pick<TaskContext, 'plan'>): string =>
   `This job does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the job that started the rollout`;
 
 /**
  * Returns the Helm client if this workflow job's `helm` input names the planned Helm release. Returns null otherwise,
  * so that no other job runs Helm for it.
  */
-export const findMatchingHelmClient = ({ application, stable, plan }: ReleaseContext): HelmClient | null => {
+export const findHelmClientForPlannedRelease = ({ application, stable, plan }: ReleaseContext): HelmClient | null => {
   const helm = application.getHelmClient(stable.namespace);
   return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
 };
@@ -41,7 +41,7 @@ export const findMatchingHelmClient = ({ application, stable, plan }: ReleaseCon
  * Loads this workflow job's chart or manifests. Returns null if they are not the same as those from which the release
  * was planned.
  */
-export const findMatchingReleaseSource = async ({
+export const loadChartOrManifestsMatchingPlan = async ({
   application,
   plan,
   stable,
@@ -84,10 +84,10 @@ export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
   const createGeneratedValuesSecret = (): Promise<TaskResult> =>
     writeWithConflictRetry(context, ref, async (live) => {
       if (live !== null) return null;
-      const helm = findMatchingHelmClient(context);
-      let source = await findMatchingReleaseSource(context);
+      const helm = findHelmClientForPlannedRelease(context);
+      let source = await loadChartOrManifestsMatchingPlan(context);
       if (source === null || helm === null)
-        return createTaskFailure('release-incomplete', describeMissingFiles(context));
+        return createTaskFailure('release-incomplete', describeMissingChartOrManifests(context));
       if (source.chart?.generated.length === 0) {
         const renderResult = await application.renderForPlan(helm, stable.namespace, false);
         if (renderResult.ok) source = renderResult.value;
@@ -106,8 +106,9 @@ export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
 
 /** Loads the planned chart or manifests, with the values that the chart generated when the rollout started. */
 export const loadReleaseSource = async (context: TaskContext): Promise<TaskInput<ReleaseSource>> => {
-  let source = await findMatchingReleaseSource(context);
-  if (source === null) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
+  let source = await loadChartOrManifestsMatchingPlan(context);
+  if (source === null)
+    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
 
   if (shouldSaveGeneratedValues(context)) {
     const ref = buildGeneratedValuesSecretRef(context);
@@ -130,12 +131,12 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
     const source = await loadReleaseSource(context);
     return source.ok ? ok(source.value.objects) : source;
   }
-  const helm = findMatchingHelmClient(context);
+  const helm = findHelmClientForPlannedRelease(context);
   if (helm !== null) {
     const revision = await context.application.readRevision(helm, rollbackRevision);
     if (revision.ok) return ok(revision.value.objects);
   }
-  return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
+  return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
 };
 
 /** Loads one object of the release, with the name and namespace of `ref`. */
@@ -143,7 +144,8 @@ export const loadReleaseObject = async (context: TaskContext, ref: ObjectRef): P
   const objects = await loadReleaseObjects(context);
   if (!objects.ok) return objects;
   const object = findObjectByRef(objects.value, ref, context.stable.namespace);
-  if (object === undefined) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
+  if (object === undefined)
+    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
   return ok(withNameAndNamespace(object, ref));
 };
 

@@ -10,7 +10,7 @@ import { buildTaskKey, type Task, type TaskContext, writeWithConflictRetry } fro
  * Converts a change to its entry in the annotation on stable that lists the release's changes. An object that a
  * rolled-back release left behind is recorded as created, not as updated, because the previous version never had it.
  */
-const toRecordedChange = ({ ref, action, when }: ApplicationChange): ReleaseRecord['changes'][number] => ({
+const toReleaseRecordEntry = ({ ref, action, when }: ApplicationChange): ReleaseRecord['changes'][number] => ({
   ref,
   action: when === 'before' ? 'create' : action,
   when,
@@ -36,7 +36,7 @@ export const buildWriteReleaseRecordTask = (context: TaskContext, isComplete: bo
         // No changes are recorded for Helm, which has its own history, or for a first release, which has nothing to
         // roll back to.
         changes:
-          via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges].slice(0, 500).map(toRecordedChange),
+          via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges].slice(0, 500).map(toReleaseRecordEntry),
         migrations: migrations
           .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
           .map(({ ref }) => `Job ${ref.name}`),

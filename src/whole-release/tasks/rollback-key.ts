@@ -28,7 +28,10 @@ const buildEncryptionKeySecretRef = ({ namespace, name }: ObjectRef): ObjectRef 
  * Reads the key that encrypts the saved previous versions of an application's objects. The result's value is null if
  * the key's Secret is missing or invalid, or if RBAC forbids reading it.
  */
-export const readRollbackKey = async (cluster: Cluster, stable: ObjectRef): Promise<CallResult<Uint8Array | null>> => {
+export const readRollbackEncryptionKeySecret = async (
+  cluster: Cluster,
+  stable: ObjectRef,
+): Promise<CallResult<Uint8Array | null>> => {
   const result = await cluster.read(buildEncryptionKeySecretRef(stable), createApiTimeoutSignal());
   if (result.kind === 'missing' || result.kind === 'forbidden') return { kind: 'ok', value: null };
   if (result.kind !== 'ok') return result;
@@ -42,9 +45,9 @@ export const readRollbackKey = async (cluster: Cluster, stable: ObjectRef): Prom
  * Reads the key that encrypts the saved previous versions of objects, for use in a task. Only a release with `apply`
  * has such a key, so the value is null for any other.
  */
-export const loadRollbackKey = async (context: TaskContext): Promise<TaskInput<Uint8Array | null>> => {
+export const loadRollbackEncryptionKey = async (context: TaskContext): Promise<TaskInput<Uint8Array | null>> => {
   if (context.plan.via !== 'apply') return ok(null);
-  const key = await readRollbackKey(context.application.cluster, context.stable);
+  const key = await readRollbackEncryptionKeySecret(context.application.cluster, context.stable);
   if (key.kind !== 'ok') return problem(toTaskErrorResult(context, buildEncryptionKeySecretRef(context.stable), key));
   return ok(key.value);
 };

@@ -11,21 +11,25 @@ import type {
 } from '../../model/application.ts';
 import { isRollingWorkloadKind } from '../objects/workloads.ts';
 import {
-  buildConfigRef,
+  buildConfigMapOrSecretRef,
   buildCreateConfigCopyTask,
-  buildDeleteCopyTask,
+  buildDeleteTemporaryConfigTask,
   buildPromoteConfigCopyTask,
   buildRevertConfigTask,
 } from './config-copies.ts';
-import { buildCreateBeforeCanaryTask, buildMarkReleasedTask, buildReportLeftoversTask } from './early-objects.ts';
-import { buildFieldHandOverTask } from './hand-over.ts';
+import {
+  buildCreateBeforeCanaryTask,
+  buildRemoveCreatedByAnnotationTask,
+  buildReportObjectsLeftByRollbackTask,
+} from './early-objects.ts';
+import { buildRemoveOwnFieldManagerTask } from './hand-over.ts';
 import { buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { isJobOrPod } from './job-state.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
 import {
   buildAwaitEarlierHooksTask,
   buildMigrationCleanupTask,
-  buildMigrationStartKey,
+  buildStartMigrationTaskKey,
   listMigrationTasks,
 } from './migrations.ts';
 import { buildApplyChangeTask } from './objects.ts';
@@ -69,7 +73,7 @@ const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly O
  * Lists the tasks that remove the action's field manager from the chart's objects that the rollout wrote, so that Helm
  * hits no field conflicts on them.
  */
-const listFieldHandOverTasks = (context: TaskContext, step: string): readonly Task[] => {
+const listRemoveOwnFieldManagerTasks = (context: TaskContext, step: string): readonly Task[] => {
   if (context.plan.helm === undefined) return [];
   const target = context.rollout?.target;
   const refs = [context.stable];
@@ -80,7 +84,7 @@ const listFieldHandOverTasks = (context: TaskContext, step: string): readonly Ta
     const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
     refs.push(...(target?.routes ?? []), ...scalers);
   }
-  return refs.map((ref) => buildFieldHandOverTask(context, ref, step));
+  return refs.map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
 };
 
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
@@ -89,7 +93,7 @@ const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
   return [buildAwaitEarlierHooksTask(context, helm.timeoutMs ?? context.readyMs)];
 };
 
-const listPrepareTasks = (context: TaskContext): readonly Task[] => {
+const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
   const earlyChanges = listChangesInPhases(context, 'before');
   const tasks: Task[] = [];
   if (shouldSaveGeneratedValues(context)) tasks.push(buildSaveGeneratedValuesTask(context));
@@ -104,7 +108,7 @@ const listPrepareTasks = (context: TaskContext): readonly Task[] => {
 const listPromoteTasks = (context: TaskContext): readonly Task[] => {
   const { helm, via, isFirst } = context.plan;
   if (helm !== undefined)
-    return [...listFieldHandOverTasks(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
+    return [...listRemoveOwnFieldManagerTasks(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
   const configTasks = listCanaryConfigCopies(context).map((copy) => buildPromoteConfigCopyTask(context, copy));
   return via === 'apply' && isFirst !== true ? [buildCreateRollbackKeyTask(context), ...configTasks] : configTasks;
 };
@@ -112,7 +116,9 @@ const listPromoteTasks = (context: TaskContext): readonly Task[] => {
 const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): readonly Task[] => {
   if (context.plan.helm !== undefined) return [buildHelmRevertTask(context, context.plan.helm)];
   return listCanaryConfigCopies(context).map((copy) => {
-    const wasPromoted = done.includes(buildTaskKey('promote', buildConfigRef(context, copy.kind, copy.name)));
+    const wasPromoted = done.includes(
+      buildTaskKey('promote', buildConfigMapOrSecretRef(context, copy.kind, copy.name)),
+    );
     return buildRevertConfigTask(context, copy, wasPromoted);
   });
 };
@@ -121,7 +127,7 @@ const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): r
  * Lists the tasks that run after the promotion. All workloads are updated before the action waits for any of them,
  * because one may need another to become ready.
  */
-const listFinishTasks = (context: TaskContext, { failure }: ApplicationProgress): readonly Task[] => {
+const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationProgress): readonly Task[] => {
   const recordTask = buildWriteReleaseRecordTask(context, false);
   if (failure !== undefined) return [recordTask];
 
@@ -132,7 +138,7 @@ const listFinishTasks = (context: TaskContext, { failure }: ApplicationProgress)
     via === 'apply' ? listChangesInPhases(context, 'canary').filter(({ ref }) => isRollingWorkloadKind(ref)) : [];
   return [
     recordTask,
-    ...listChangesInPhases(context, 'before').map((change) => buildMarkReleasedTask(context, change)),
+    ...listChangesInPhases(context, 'before').map((change) => buildRemoveCreatedByAnnotationTask(context, change)),
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
@@ -154,9 +160,11 @@ const listCleanUpTasks = (
 ): readonly Task[] => {
   const { copies, migrations, helm, changes } = context.plan;
   const earlyChanges = listChangesInPhases(context, 'before');
-  const tasks = copies.map(({ kind, copy }) => buildDeleteCopyTask(context, buildConfigRef(context, kind, copy)));
+  const tasks = copies.map(({ kind, copy }) =>
+    buildDeleteTemporaryConfigTask(context, buildConfigMapOrSecretRef(context, kind, copy)),
+  );
   if (shouldSaveGeneratedValues(context))
-    tasks.push(buildDeleteCopyTask(context, buildGeneratedValuesSecretRef(context)));
+    tasks.push(buildDeleteTemporaryConfigTask(context, buildGeneratedValuesSecretRef(context)));
   tasks.push(
     ...migrations.map((migration) => buildMigrationCleanupTask(context, migration, 'clean-up', !isRolledBack)),
   );
@@ -166,19 +174,19 @@ const listCleanUpTasks = (
     );
     tasks.push(...possiblyKeptChanges.map(({ ref }) => buildRemoveKeepPolicyTask(context, ref)));
   }
-  tasks.push(...listFieldHandOverTasks(context, 'clean-up'));
+  tasks.push(...listRemoveOwnFieldManagerTasks(context, 'clean-up'));
   if (!isRolledBack) return tasks;
 
-  if (earlyChanges.length > 0) tasks.push(buildReportLeftoversTask(context, earlyChanges));
+  if (earlyChanges.length > 0) tasks.push(buildReportObjectsLeftByRollbackTask(context, earlyChanges));
   const startedMigrations = migrations
-    .filter((migration) => isJobOrPod(migration.ref) && buildMigrationStartKey(migration) in started)
+    .filter((migration) => isJobOrPod(migration.ref) && buildStartMigrationTaskKey(migration) in started)
     .map(({ ref }) => `${ref.kind} ${ref.name}`);
   const note = `The migration is not rolled back. The old version keeps running against any changes made by ${startedMigrations.join(', ')}`;
   if (startedMigrations.length > 0) tasks.push({ key: 'migration-stays', run: async () => ({ kind: 'done', note }) });
   return tasks;
 };
 
-export const listTasksForStep = (
+export const listTasksForReleasePhase = (
   context: TaskContext,
   step: ApplicationStep,
   progress: ApplicationProgress,
@@ -186,13 +194,13 @@ export const listTasksForStep = (
 ): readonly Task[] => {
   switch (step) {
     case 'prepare':
-      return listPrepareTasks(context);
+      return listTasksBeforeCanary(context);
     case 'promote':
       return listPromoteTasks(context);
     case 'revert':
       return listRevertTasks(context, progress);
     case 'finish':
-      return listFinishTasks(context, progress);
+      return listTasksAfterPromotion(context, progress);
     case 'clean-up':
       return listCleanUpTasks(context, progress, isRolledBack);
   }

@@ -3,7 +3,7 @@ import { getCachedObject, type ObjectCache } from '../../kube/objects/objects.ts
 import { getPodSpec } from '../../kube/objects/pods.ts';
 import type { PeakResources } from '../../model/outcome.ts';
 import type { Plan, Target } from '../../model/plan.ts';
-import { createSamplePod } from './canary/copy.ts';
+import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
 import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
 import {
   addResourceAmounts,
@@ -30,7 +30,7 @@ export interface PeakDemand {
  * injected containers.
  */
 export const getCanaryPodSpec = (cache: ObjectCache, target: Target, stable: Deployment): Partial<PodSpec> => {
-  const sample = createSamplePod(stable, target);
+  const sample = buildDryRunCanaryPodRequest(stable, target);
   return getPodSpec(getCachedObject(cache, sample.ref) ?? sample.body);
 };
 
@@ -44,14 +44,14 @@ export const computeMaxCanaryReplicas = ({ abilities, promoteAt, stableReplicas,
     ...steps.map(({ canaryReplicas }) => canaryReplicas),
   );
 
-const clampAmountsToZero = (amounts: ResourceAmounts): ResourceAmounts =>
+const clampNegativeResourceAmounts = (amounts: ResourceAmounts): ResourceAmounts =>
   new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount)]));
 
 /**
  * Computes the rollout's peak pod count and resource requests. Adds up stable at its initial size, the largest canary,
  * any preview pod and stable's `maxSurge`. Returns null if stable does not exist.
  */
-export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
+export const computePeakPodsAndResources = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
   const stable = findVersionDeployment(cache, plan.target, 'stable');
   if (stable === null) return null;
   const { surge } = resolveMaxUnavailableAndSurge({ ...stable, replicas: plan.stableReplicas });
@@ -63,7 +63,9 @@ export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | 
   const previewPods = plan.target.preview?.own == null ? 0 : 1;
   const addedPods = addedCanaryPods + previewPods + surge;
   const computeAddedResources = (part: keyof PodResources): ResourceAmounts => {
-    const growth = clampAmountsToZero(addResourceAmounts(pod[part], multiplyResourceAmounts(stablePod[part], -1)));
+    const growth = clampNegativeResourceAmounts(
+      addResourceAmounts(pod[part], multiplyResourceAmounts(stablePod[part], -1)),
+    );
     return addResourceAmounts(
       multiplyResourceAmounts(pod[part], addedPods),
       multiplyResourceAmounts(growth, plan.stableReplicas),
@@ -82,7 +84,7 @@ export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | 
 
 /** Reports the rollout's peak demand as a pod count, CPU cores and bytes of memory. */
 export const summarizePeakDemand = (cache: ObjectCache, plan: Plan): PeakResources => {
-  const demand = computePeakDemand(cache, plan);
+  const demand = computePeakPodsAndResources(cache, plan);
   return {
     pods: demand?.pods ?? 0,
     cpu: demand?.requests.get('cpu') ?? null,

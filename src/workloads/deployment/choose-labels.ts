@@ -6,7 +6,7 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.t
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { LabelSelector, Labels } from '../../kube/objects/selecting.ts';
 import { getServiceSelector, matchesLabelSelector } from '../../kube/objects/selecting.ts';
-import { isKeyExcludedFromCopies, withoutTrackingMetadata } from '../../kube/objects/tracking.ts';
+import { isMetadataKeyExcludedFromCanary, withoutTrackingMetadata } from '../../kube/objects/tracking.ts';
 import { buildCanaryDeploymentSelector, buildCanaryServiceSelector } from './canary/copy.ts';
 import type { Discovery } from './read/discovery.ts';
 import { isPodBeingDeleted, listDeploymentPods } from './read/discovery.ts';
@@ -48,7 +48,7 @@ const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObjec
   const selector = sharedService === null ? null : getServiceSelector(sharedService);
   return Object.fromEntries(
     Object.entries(selector?.matchLabels ?? {}).filter(
-      ([key]) => isKeyExcludedFromCopies(key) && Object.hasOwn(stable.labels, key),
+      ([key]) => isMetadataKeyExcludedFromCanary(key) && Object.hasOwn(stable.labels, key),
     ),
   );
 };
@@ -123,7 +123,7 @@ const buildSelectorConflictAdvice = ({ services, request }: Discovery, owner: Se
 };
 
 /** Reports that no label change separates the canary's pods from the selector of `owner`. */
-export const buildLabelsInseparableFinding = (
+export const buildCanaryLabelsOverlapSelectorFinding = (
   discovery: Discovery,
   stable: Deployment,
   owner: SelectorOwner,

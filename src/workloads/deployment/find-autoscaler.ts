@@ -13,7 +13,7 @@ import {
   HORIZONTAL_POD_AUTOSCALER,
   SCALED_OBJECT,
 } from '../../kube/objects/objects.ts';
-import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../model/plan.ts';
 import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
 import { asRecord, asString } from '../../util/shape.ts';
@@ -84,7 +84,7 @@ const formatAutoscalerName = ({ request }: Discovery, { kind, object }: Discover
 /** Returns stable's initial size as the plan counts it: the larger of its desired replicas and its ready pods. */
 const computeInitialReplicas = ({ replicas, status }: Deployment): number => Math.max(replicas, status.ready);
 
-const listHpaBoundsToPin = (
+const listHpaReplicaBoundsToOverride = (
   bounds: { readonly minimum: number | null; readonly maximum: number },
   initialReplicas: number,
   unit: Discovery['request']['unit'],
@@ -103,7 +103,7 @@ const listHpaBoundsToPin = (
  * Reports an HPA with which the rollout cannot keep stable at its current size. Either the HPA's bounds are about to
  * resize stable, or its owner would revert a change to `minReplicas`.
  */
-const checkHpaCanBePinned = (
+const checkHpaCanHoldStableSize = (
   discovery: Discovery,
   scaler: DiscoveredAutoscaler,
   { minimum, maximum, start }: { readonly minimum: number | null; readonly maximum: number; readonly start: number },
@@ -136,7 +136,7 @@ const checkHpaCanBePinned = (
 const buildCanaryHpaCopy = (discovery: Discovery, hpa: KubeObject, maximum: number): CopiedResource => {
   const { request, canaryDeployment: name } = discovery;
   const replacedFields = new Set(['scaleTargetRef', 'minReplicas', 'maxReplicas']);
-  const annotations = Object.entries(buildAnnotationsForCopy(hpa)).filter(
+  const annotations = Object.entries(buildAnnotationsForCanaryObject(hpa)).filter(
     ([key]) => !key.startsWith(HPA_V1_ANNOTATION_PREFIX),
   );
   return {
@@ -147,7 +147,7 @@ const buildCanaryHpaCopy = (discovery: Discovery, hpa: KubeObject, maximum: numb
       metadata: {
         name,
         namespace: request.namespace,
-        labels: buildLabelsForCopy(hpa),
+        labels: buildLabelsForCanaryObject(hpa),
         annotations: { ...Object.fromEntries(annotations), ...request.annotations },
       },
       spec: {
@@ -170,7 +170,7 @@ const planHpaAutoscaling = (
   const minimum = spec?.minReplicas ?? null;
   const initialReplicas = computeInitialReplicas(stable);
   const maximum = spec?.maxReplicas ?? initialReplicas;
-  const fields = listHpaBoundsToPin({ minimum, maximum }, initialReplicas, request.unit);
+  const fields = listHpaReplicaBoundsToOverride({ minimum, maximum }, initialReplicas, request.unit);
   const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
   // The canary gets no autoscaler with `route: replicas`, where its pod count sets its weight, or if the user owns the
   // canary Deployment.
@@ -179,7 +179,7 @@ const planHpaAutoscaling = (
     autoscaler: fields.length === 0 ? null : { ref, fields },
     ...(isCopied && fields.length === 0 && { hpa: { ref, minimum } }),
     companions: isCopied ? [buildCanaryHpaCopy(discovery, scaler.object, maximum)] : [],
-    findings: checkHpaCanBePinned(discovery, scaler, { minimum, maximum, start: initialReplicas }),
+    findings: checkHpaCanHoldStableSize(discovery, scaler, { minimum, maximum, start: initialReplicas }),
   };
 };
 

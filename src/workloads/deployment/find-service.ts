@@ -6,7 +6,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Workload } from '../../ports/workload.ts';
 import { formatNameSuggestion } from '../../util/name-suggestions.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
-import { type Discovery, isCreatedByThisRollout, readDiscoveryFromCache } from './read/discovery.ts';
+import { type Discovery, isCreatedByThisRollout, readNamespaceObjectsFromCache } from './read/discovery.ts';
 import { getServiceSelector, serviceSelectsLabels } from './read/selectors.ts';
 import { type Deployment, toSanitizedLine } from './read/shape.ts';
 
@@ -16,7 +16,7 @@ export interface ServiceChoice {
   readonly findings: readonly Finding[];
 }
 
-const rejectServiceChoice = (...args: Parameters<typeof createFinding>): ServiceChoice => ({
+const buildServiceLookupFailure = (...args: Parameters<typeof createFinding>): ServiceChoice => ({
   service: null,
   findings: [createFinding(...args)],
 });
@@ -53,11 +53,11 @@ const describeNearlyMatchingService = (discovery: Discovery, stable: Deployment)
     );
   });
   return nearMatch === undefined
-    ? describeSameNameService(discovery, stable)
+    ? describeSameNameServiceSelectorMismatch(discovery, stable)
     : `Service ${nearMatch.metadata.name} almost matches, but also requires ${formatLabelPairs(listMissingSelectorLabels(nearMatch, stable))}, which the pods lack. Remove that from its selector.`;
 };
 
-const describeSameNameService = (discovery: Discovery, stable: Deployment): string | null => {
+const describeSameNameServiceSelectorMismatch = (discovery: Discovery, stable: Deployment): string | null => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined) return null;
   const missingLabels = listMissingSelectorLabels(service, stable);
@@ -82,7 +82,7 @@ const findServiceByName = (
   if (service === undefined) {
     const serviceNames = discovery.services.map(({ metadata }) => metadata.name);
     const advice = formatNameSuggestion(name, serviceNames, 'The namespace', 'The namespace has no Service.');
-    return rejectServiceChoice('service-missing', where, `${where} does not exist.`, advice);
+    return buildServiceLookupFailure('service-missing', where, `${where} does not exist.`, advice);
   }
   if (serviceSelectsLabels(service, stable.labels)) return { service, findings: [] };
   const missingLabels = listMissingSelectorLabels(service, stable);
@@ -98,7 +98,7 @@ const findServiceByName = (
     getServiceSelector(service) === null
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
       : `${where} does not select the pods of Deployment ${stable.name}.`;
-  return rejectServiceChoice('service-selector-mismatch', where, message, advice);
+  return buildServiceLookupFailure('service-selector-mismatch', where, message, advice);
 };
 
 const listServicesSelectingStable = (discovery: Discovery, stable: Deployment): readonly KubeObject[] =>
@@ -107,7 +107,7 @@ const listServicesSelectingStable = (discovery: Discovery, stable: Deployment): 
   );
 
 export const listStableServiceNames: Workload['listServices'] = (cache, request) => {
-  const discovery = readDiscoveryFromCache(cache, request);
+  const discovery = readNamespaceObjectsFromCache(cache, request);
   return discovery.stable === null
     ? []
     : listServicesSelectingStable(discovery, discovery.stable).map(({ metadata }) => metadata.name);
@@ -123,7 +123,7 @@ const isHeadlessService = (service: KubeObject): boolean =>
  * Narrows down the candidate Services when no route identified one (`preflight/choose-route.ts`). With `route:
  * replicas`, Services with the same selector are equivalent.
  */
-const selectPlausibleServices = (
+const narrowDownStableServiceCandidates = (
   discovery: Discovery,
   stable: Deployment,
   matchingServices: readonly KubeObject[],
@@ -174,7 +174,14 @@ const checkSameNameServiceHasPods = (discovery: Discovery, stable: Deployment): 
   if (serviceSelectsAnyPods(discovery, service)) return [];
   const where = `Service ${discovery.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
-  return [createFinding('service-selects-no-pods', where, message, describeSameNameService(discovery, stable))];
+  return [
+    createFinding(
+      'service-selects-no-pods',
+      where,
+      message,
+      describeSameNameServiceSelectorMismatch(discovery, stable),
+    ),
+  ];
 };
 
 const findServiceByPodLabels = (
@@ -183,13 +190,13 @@ const findServiceByPodLabels = (
   matchingServices: readonly KubeObject[],
 ): ServiceChoice => {
   const where = `Deployment ${discovery.request.namespace}/${stable.name}`;
-  const [firstCandidate, ...others] = selectPlausibleServices(discovery, stable, matchingServices);
+  const [firstCandidate, ...others] = narrowDownStableServiceCandidates(discovery, stable, matchingServices);
   if (firstCandidate !== undefined && others.length === 0) return { service: firstCandidate, findings: [] };
   if (firstCandidate !== undefined) {
     const message = `${matchingServices.length} Services select the pods of ${where}: ${formatServiceNames(matchingServices)}.`;
     const replicasHint =
       discovery.request.unit === 'pods' ? '' : ' Without a route, set `route: replicas` to split by pod count.';
-    return rejectServiceChoice(
+    return buildServiceLookupFailure(
       'service-ambiguous',
       where,
       message,
@@ -198,7 +205,7 @@ const findServiceByPodLabels = (
   }
   if (discovery.request.unit === 'pods')
     return { service: null, findings: checkSameNameServiceHasPods(discovery, stable) };
-  return rejectServiceChoice(
+  return buildServiceLookupFailure(
     'service-none-found',
     where,
     `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`,

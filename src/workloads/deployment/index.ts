@@ -1,6 +1,6 @@
 import { createObjectRef, DEPLOYMENT, type Permission } from '../../kube/objects/objects.ts';
 import type { Workload } from '../../ports/workload.ts';
-import { createSamplePod } from './canary/copy.ts';
+import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
 import { buildMetricsServiceCopies } from './canary/metrics-services.ts';
 import {
   findVersionDeployment,
@@ -15,7 +15,7 @@ import { observeStableAndCanary } from './observe.ts';
 import { findStableUpdateBlocker, planDeploymentStage } from './plan.ts';
 import { buildPodsRegexByVersion, buildVersionPodListRef } from './pods.ts';
 import { getDeploymentStageProgress } from './progress.ts';
-import { listDiscoveryReads } from './read/discovery.ts';
+import { listNamespaceReadsForPreflight } from './read/discovery.ts';
 import { parseDeployment } from './read/shape.ts';
 import { hasReleasedVersion, readReplicaSetTemplate, withPodTemplate } from './read/template.ts';
 import { hasStableRequestedVersion, isVersionAlreadyRolledOut, resolveDeploymentTarget } from './resolve.ts';
@@ -90,7 +90,7 @@ const createEmptyDeployment = (namespace: string, name: string) =>
 export const deploymentWorkload: Workload = {
   name: 'deployment',
   permissions: DEPLOYMENT_PERMISSIONS,
-  discoveryReads: listDiscoveryReads,
+  discoveryReads: listNamespaceReadsForPreflight,
   sameNameWorkloads: listSameNameWorkloadRefs,
   planManifestWrite,
   listServices: listStableServiceNames,
@@ -101,7 +101,7 @@ export const deploymentWorkload: Workload = {
   listReads: listWorkloadReads,
   planStage: planDeploymentStage,
   samplePod: (cache, target) =>
-    createSamplePod(
+    buildDryRunCanaryPodRequest(
       findVersionDeployment(cache, target, target.pair === null ? 'stable' : 'canary') ??
         createEmptyDeployment(target.namespace, target.deployment),
       target,

@@ -74,14 +74,14 @@ const getRunningImageId = (pod: KubeObject, status: ContainerStatus): string => 
  * differ only in their attestations as one image, and may report the digest of either (`names` of `status.images`:
  * kubelet v1.37.3, pkg/kubelet/nodestatus/setters.go).
  */
-const listNodeDigestGroups = (cache: ObjectCache, id: string): readonly (readonly string[])[] =>
+const listImageDigestAliasesPerNode = (cache: ObjectCache, id: string): readonly (readonly string[])[] =>
   listCachedNodes(cache)
     .flatMap((node) => asBuiltInKind('Node', node).status?.images ?? [])
     .map(({ names }) => (names ?? []).filter((name) => name.includes('@')))
     .filter((names) => names.some((name) => isSameImageId(name, id)));
 
 const listDigestAliases = (cache: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
-  listNodeDigestGroups(cache, id)
+  listImageDigestAliasesPerNode(cache, id)
     .flatMap((names) => names.filter((name) => !isSameImageId(name, id)))
     .map((name) => ({ id: name, platform }));
 
@@ -124,7 +124,9 @@ const summarizeRunningImages = (
   const platforms = [...new Map(imagesWithPlatform.map((image) => [toCanonicalJson(image), image])).entries()].sort(
     ([a], [b]) => (a < b ? -1 : 1),
   );
-  const digestGroups = [...new Set(runningImages.map(({ id }) => id))].flatMap((id) => listNodeDigestGroups(cache, id));
+  const digestGroups = [...new Set(runningImages.map(({ id }) => id))].flatMap((id) =>
+    listImageDigestAliasesPerNode(cache, id),
+  );
   const aliases = [...new Map(digestGroups.filter((ids) => ids.length > 1).map((ids) => [ids.join(), ids])).values()];
   return {
     ...(aliases.length > 0 && { aliases }),
@@ -140,10 +142,11 @@ interface Endpoint {
 }
 
 /** Pods that have none of the Service's ports are in an EndpointSlice without ports, and get no traffic. */
-const hasSlicePorts = ({ ports }: KubeObject): boolean => ports === undefined || asRecordArray(ports).length > 0;
+const endpointSliceHasPorts = ({ ports }: KubeObject): boolean =>
+  ports === undefined || asRecordArray(ports).length > 0;
 
 const listReadyEndpoints = (slices: readonly KubeObject[]): readonly Endpoint[] =>
-  (slices.some(hasSlicePorts) ? slices.filter(hasSlicePorts) : slices)
+  (slices.some(endpointSliceHasPorts) ? slices.filter(endpointSliceHasPorts) : slices)
     .flatMap((slice) => listObjectItems(asBuiltInKind('EndpointSlice', slice).endpoints))
     // The EndpointSlice API defines an endpoint without a `ready` condition as ready.
     .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)

@@ -17,15 +17,19 @@ import type { WorkloadStage } from '../../model/rollout.ts';
 import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import { assertNever, type Json, ok, problem } from '../../util/units.ts';
 import {
-  buildFencedPatch,
+  buildJsonPatchWithLockTest,
   buildNotLockedError,
   buildSetImageOperations,
   buildSetReplicasOperations,
   type PlannedRequests,
   planObjectDeletion,
 } from '../requests.ts';
-import { planCreationOfCopies, planRemovalOfCopies } from './canary/copied-resources.ts';
-import { buildCanaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
+import { planCreationOfCanaryResourceCopies, planDeletionOfCanaryResourceCopies } from './canary/copied-resources.ts';
+import {
+  buildCanaryServiceSelector,
+  buildCreateCanaryDeploymentRequest,
+  buildCreateCanaryServiceRequest,
+} from './canary/copy.ts';
 import {
   findVersionDeployment,
   getDeploymentRef,
@@ -45,7 +49,7 @@ import {
 } from './read/template.ts';
 import {
   planAutoscalerMinimumRaise,
-  planAutoscalerPin,
+  planAutoscalerOverridePatch,
   planAutoscalerRestore,
   planCanaryMinReplicasRaise,
 } from './scaling.ts';
@@ -81,7 +85,7 @@ const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: Fe
     return problem(
       `${formatObjectRef(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`,
     );
-  return ok([buildFencedPatch(canaryService, ref, guard, [buildAddOperation('/spec/selector', selector)])]);
+  return ok([buildJsonPatchWithLockTest(canaryService, ref, guard, [buildAddOperation('/spec/selector', selector)])]);
 };
 
 const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
@@ -100,7 +104,7 @@ const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: Fe
     return problem(`${formatObjectRef(stableRef)} no longer selects any pods.`);
   const selector = findCanaryServiceSelector(cache, target, stableService);
   if (selector === null) return buildObjectMissingError(getDeploymentRef(target, 'canary'));
-  return ok([createCanaryService(stableService, { name: target.canaryService, selector }, target, guard)]);
+  return ok([buildCreateCanaryServiceRequest(stableService, { name: target.canaryService, selector }, target, guard)]);
 };
 
 const planCanaryScaleUp = (
@@ -113,13 +117,13 @@ const planCanaryScaleUp = (
     return problem(`${formatObjectRef(ref)} is being deleted.`);
   if (!isOwnedByThisRun(canary.object, guard)) return buildNotLockedError(ref);
   if (canary.replicas >= replicas) return ok([]);
-  return ok([buildFencedPatch(canary.object, ref, guard, buildSetReplicasOperations(canary, replicas))]);
+  return ok([buildJsonPatchWithLockTest(canary.object, ref, guard, buildSetReplicasOperations(canary, replicas))]);
 };
 
 /**
  * The minimum of the canary's autoscaler is raised first. Otherwise the autoscaler would scale the canary back down.
  */
-const planCanaryStage = (
+const planCanaryScalingRequests = (
   cache: ObjectCache,
   target: Target,
   replicas: number,
@@ -148,7 +152,7 @@ const planCanaryDeployment = (
   if (canary !== null) return planCanaryScaleUp(canary, ref, replicas, guard);
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return buildObjectMissingError(getDeploymentRef(target, 'stable'));
-  return ok([createCanaryDeployment(stable, target, replicas, guard)]);
+  return ok([buildCreateCanaryDeploymentRequest(stable, target, replicas, guard)]);
 };
 
 const planStableUpdate = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
@@ -161,7 +165,7 @@ const planStableUpdate = (cache: ObjectCache, target: Target, guard: FencingGuar
     buildTestOperation('/spec/template', toJson(stable.template)),
     buildAddOperation('/spec/template', target.template),
   ];
-  return ok([buildFencedPatch(stable.object, ref, guard, operations)]);
+  return ok([buildJsonPatchWithLockTest(stable.object, ref, guard, operations)]);
 };
 
 type RevertStableStage = Extract<WorkloadStage, { kind: 'revert-stable' }>;
@@ -239,7 +243,7 @@ const planStableImageUpdate = (
       return problem(`${formatObjectRef(ref)} no longer has a container "${containerName}".`);
     if (!isSameImage(container.image, image)) operations.push(...buildSetImageOperations(container, image));
   }
-  return ok(operations.length === 0 ? [] : [buildFencedPatch(stable.object, ref, guard, operations)]);
+  return ok(operations.length === 0 ? [] : [buildJsonPatchWithLockTest(stable.object, ref, guard, operations)]);
 };
 
 const planRequestsForStage = (
@@ -252,7 +256,7 @@ const planRequestsForStage = (
     case 'canary-service':
       return planCanaryServiceCreation(cache, target, guard);
     case 'canary':
-      return planCanaryStage(cache, target, stage.replicas, guard);
+      return planCanaryScalingRequests(cache, target, stage.replicas, guard);
     case 'update-stable':
       return planStableUpdate(cache, target, guard);
     case 'revert-stable':
@@ -270,19 +274,19 @@ const planRequestsForStage = (
     case 'give-back':
       return planExistingCanaryRestore(cache, target, stage.images, guard);
     case 'companions':
-      return planCreationOfCopies(
+      return planCreationOfCanaryResourceCopies(
         cache,
         stage.services === undefined ? target : { ...target, companions: listCopiedResources(target, stage.services) },
         guard,
       );
     case 'remove-companions':
-      return planRemovalOfCopies(cache, target, guard);
+      return planDeletionOfCanaryResourceCopies(cache, target, guard);
     case 'preview':
       return planPreviewCreation(cache, target, guard);
     case 'remove-preview':
       return planPreviewRemoval(cache, target, guard);
     case 'hold-autoscaler':
-      return planAutoscalerPin(cache, target, guard);
+      return planAutoscalerOverridePatch(cache, target, guard);
     case 'raise-autoscaler':
       return planAutoscalerMinimumRaise(cache, target, guard);
     case 'release-autoscaler':

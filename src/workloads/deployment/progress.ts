@@ -3,7 +3,7 @@ import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
 import type { Target } from '../../model/plan.ts';
 import type { StageProgress, VersionStatus, WorkloadStage } from '../../model/rollout.ts';
 import { assertNever, type VersionRole } from '../../util/units.ts';
-import { createPendingProgress, PROGRESS_DONE } from '../requests.ts';
+import { createPendingStageProgress, PROGRESS_DONE } from '../requests.ts';
 import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
 import {
   findVersionDeployment,
@@ -14,10 +14,10 @@ import {
 } from './canary/version-objects.ts';
 import { readVersionStatus } from './observe.ts';
 import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
-import { getPreviewProgress } from './preview/pod.ts';
+import { getPreviewPodReadinessProgress } from './preview/pod.ts';
 import { type Deployment, findDeploymentConditionMessage, toSanitizedLine } from './read/shape.ts';
 import { hasReleasedVersion } from './read/template.ts';
-import { getAutoscalerProgress } from './scaling.ts';
+import { getAutoscalerOverrideProgress } from './scaling.ts';
 
 /** Returns whether the object exists, or null if it was not read. */
 const isObjectPresent = (cache: ObjectCache, ref: ObjectRef): boolean | null => {
@@ -28,9 +28,9 @@ const isObjectPresent = (cache: ObjectCache, ref: ObjectRef): boolean | null => 
 const getDeletionProgress = (cache: ObjectCache, ref: ObjectRef, detail: string): StageProgress =>
   isObjectPresent(cache, ref) === false
     ? PROGRESS_DONE
-    : createPendingProgress(`${formatObjectRef(ref)} to be deleted${detail}`);
+    : createPendingStageProgress(`${formatObjectRef(ref)} to be deleted${detail}`);
 
-const formatProblemSuffix = (versionStatus: VersionStatus): string =>
+const formatPodProblemSuffix = (versionStatus: VersionStatus): string =>
   versionStatus.problem === null ? '' : `: ${versionStatus.problem}`;
 
 const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: VersionStatus): string | null => {
@@ -52,7 +52,7 @@ const describeMissingReadyPods = (
   desiredPods: number,
 ): string | null => {
   const { ready, available, observed } = deployment.status;
-  if (ready < desiredPods) return `${ready} of ${desiredPods} pods ready${formatProblemSuffix(status)}`;
+  if (ready < desiredPods) return `${ready} of ${desiredPods} pods ready${formatPodProblemSuffix(status)}`;
   if (available < desiredPods) return `${available} of ${desiredPods} pods ready for minReadySeconds`;
   if (!observed) return `the Deployment controller to observe ${deployment.name}`;
   if (status.endpoints !== null && status.endpoints < desiredPods) {
@@ -76,11 +76,11 @@ const describePendingCanaryUpdate = (deployment: Deployment, target: Target, rep
     : describeRemainingOldPods(deployment);
 };
 
-const getCanaryStageProgress = (cache: ObjectCache, target: Target, replicas: number): StageProgress => {
+const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: number): StageProgress => {
   const deployment = findVersionDeployment(cache, target, 'canary');
   const versionStatus = readVersionStatus(cache, target, 'canary');
   if (deployment === null || versionStatus === null)
-    return createPendingProgress(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
+    return createPendingStageProgress(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
   const pendingUpdate = target.pair === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
   if (waitingFor === null && deployment.replicas >= replicas) return PROGRESS_DONE;
@@ -96,7 +96,7 @@ const getCanaryStageProgress = (cache: ObjectCache, target: Target, replicas: nu
     const reason = `The canary has ${versionStatus.ready} of ${replicas} pods ready after progressDeadlineSeconds: ${deadlineFailure}`;
     return { kind: 'failed', code: 'canary-not-ready', reason };
   }
-  return createPendingProgress(
+  return createPendingStageProgress(
     waitingFor ?? `${formatObjectRef(getDeploymentRef(target, 'canary'))} to be scaled to ${replicas}`,
   );
 };
@@ -120,15 +120,15 @@ const getStableUpdateProgress = (
     return { kind: 'failed', code: 'promote-failed', reason: `${formatObjectRef(ref)} no longer exists.` };
   }
   if (hasReleasedVersion(deployment, target) !== (desiredVersion === 'released')) {
-    return createPendingProgress(
+    return createPendingStageProgress(
       `the ${desiredVersion === 'released' ? 'new' : 'old'} ${target.template === null ? 'image' : 'pod template'} in ${formatObjectRef(ref)}`,
     );
   }
   const { status, replicas } = deployment;
-  if (!status.observed) return createPendingProgress(`the Deployment controller to observe ${deployment.name}`);
+  if (!status.observed) return createPendingStageProgress(`the Deployment controller to observe ${deployment.name}`);
   const pendingUpdate =
     status.updated < replicas
-      ? `${status.updated} of ${replicas} pods updated${formatProblemSuffix(versionStatus)}`
+      ? `${status.updated} of ${replicas} pods updated${formatPodProblemSuffix(versionStatus)}`
       : describeRemainingOldPods(deployment);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'stable', versionStatus, deployment, replicas);
   if (waitingFor === null) return PROGRESS_DONE;
@@ -137,7 +137,9 @@ const getStableUpdateProgress = (
     const reason = `Stable has ${status.updated} of ${replicas} pods updated and ${status.ready} ready after progressDeadlineSeconds: ${deadlineFailure}`;
     return { kind: 'failed', code: 'promote-failed', reason };
   }
-  return createPendingProgress(deployment.paused ? `${formatObjectRef(ref)} to be resumed: it is paused` : waitingFor);
+  return createPendingStageProgress(
+    deployment.paused ? `${formatObjectRef(ref)} to be resumed: it is paused` : waitingFor,
+  );
 };
 
 /**
@@ -151,10 +153,10 @@ export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, s
       const ref = getServiceRef(target, target.canaryService);
       return isObjectPresent(cache, ref) === true
         ? PROGRESS_DONE
-        : createPendingProgress(`${formatObjectRef(ref)} to be created`);
+        : createPendingStageProgress(`${formatObjectRef(ref)} to be created`);
     }
     case 'canary':
-      return getCanaryStageProgress(cache, target, stage.replicas);
+      return getCanaryScalingProgress(cache, target, stage.replicas);
     case 'update-stable':
       return getStableUpdateProgress(cache, target, 'released');
     case 'revert-stable':
@@ -173,10 +175,10 @@ export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, s
     case 'remove-companions':
       return getCopiedResourcesProgress(cache, target, stage.kind);
     case 'preview':
-      return getPreviewProgress(cache, target);
+      return getPreviewPodReadinessProgress(cache, target);
     case 'hold-autoscaler':
     case 'release-autoscaler':
-      return getAutoscalerProgress(cache, target, stage.kind);
+      return getAutoscalerOverrideProgress(cache, target, stage.kind);
     case 'remove-service':
       return target.canaryService === null
         ? PROGRESS_DONE

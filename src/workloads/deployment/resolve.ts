@@ -10,7 +10,7 @@ import type { UnroutedTarget } from '../../model/plan.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';
 import {
-  buildLabelsInseparableFinding,
+  buildCanaryLabelsOverlapSelectorFinding,
   buildSelectorFieldForBothVersions,
   checkCanarySelectorOverlap,
   chooseCanaryLabelChanges,
@@ -18,13 +18,13 @@ import {
 import { planStableAutoscaling } from './find-autoscaler.ts';
 import { findStableService } from './find-service.ts';
 import { adoptExistingCanaryDeployment } from './pair/pair.ts';
-import { buildPreviewPodIdentity, checkPreviewPodConflicts } from './preview/pod.ts';
-import { type Discovery, isCreatedByThisRollout, readDiscoveryFromCache } from './read/discovery.ts';
+import { buildPreviewPodNamesAndLabels, checkPreviewPodConflicts } from './preview/pod.ts';
+import { type Discovery, isCreatedByThisRollout, readNamespaceObjectsFromCache } from './read/discovery.ts';
 import { buildCanaryServiceName } from './read/labels.ts';
 import { matchesLabelSelector } from './read/selectors.ts';
 import { type Deployment, isDeploymentRolledOut } from './read/shape.ts';
 import { arePodTemplatesEqual } from './read/template.ts';
-import { resolveSharedService } from './shared-service.ts';
+import { checkSharedServiceAndFindIstioSubsets } from './shared-service.ts';
 import { buildDeploymentMissingFinding, checkStableHealth, checkStableOwnership } from './validate-stable.ts';
 import { assignImagesToContainers } from './version/images.ts';
 import { resolveManifestTemplate } from './version/manifest.ts';
@@ -100,14 +100,19 @@ const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string |
  * whenever possible, even with errors, because later pre-flight checks need it.
  */
 export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
-  const discovery = readDiscoveryFromCache(cache, request);
+  const discovery = readNamespaceObjectsFromCache(cache, request);
   const { stable } = discovery;
   if (stable === null) return { target: null, findings: [buildDeploymentMissingFinding(cache, discovery)] };
 
   const { version, findings: versionFindings } = resolveReleasedVersion(discovery, stable);
   const releasedStable = version?.releasedStable ?? stable;
   const { service, findings: serviceFindings } = findStableService(discovery, stable);
-  const { findings: sharingFindings, ...subsetFields } = resolveSharedService(cache, discovery, stable, service);
+  const { findings: sharingFindings, ...subsetFields } = checkSharedServiceAndFindIstioSubsets(
+    cache,
+    discovery,
+    stable,
+    service,
+  );
   const adoption = adoptExistingCanaryDeployment(discovery, stable, version, service);
   const adopted = adoption?.adopted ?? null;
   const defaultCanaryService =
@@ -129,7 +134,7 @@ export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadReq
     ...checkCanaryNamesAvailable(discovery, canaryService),
   ];
   if (labelResult?.kind === 'impossible') {
-    findings.push(buildLabelsInseparableFinding(discovery, stable, labelResult.owner));
+    findings.push(buildCanaryLabelsOverlapSelectorFinding(discovery, stable, labelResult.owner));
   } else if (labelResult?.kind === 'found') {
     findings.push(
       ...checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel),
@@ -141,7 +146,7 @@ export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadReq
   const previewIdentity =
     request.preview === undefined || service === null || canaryService === null || adopted !== null
       ? null
-      : buildPreviewPodIdentity(releasedStable, service, relabel);
+      : buildPreviewPodNamesAndLabels(releasedStable, service, relabel);
   const preview = request.preview === undefined ? null : { cohort: request.preview, own: previewIdentity };
   const target: UnroutedTarget = {
     rolloutId: request.rolloutId,
@@ -180,13 +185,13 @@ export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadReq
  * previous version.
  */
 export const isVersionAlreadyRolledOut = (cache: ObjectCache, request: WorkloadRequest): boolean => {
-  const { stable } = readDiscoveryFromCache(cache, request);
+  const { stable } = readNamespaceObjectsFromCache(cache, request);
   if (stable === null || stable.paused || stable.replicas === 0 || !isDeploymentRolledOut(stable)) return false;
   return hasStableRequestedVersion(cache, request);
 };
 
 export const hasStableRequestedVersion = (cache: ObjectCache, request: WorkloadRequest): boolean => {
-  const { stable } = readDiscoveryFromCache(cache, request);
+  const { stable } = readNamespaceObjectsFromCache(cache, request);
   if (stable === null || request.version.kind === 'previous') return false;
   if (request.version.kind === 'manifest')
     return arePodTemplatesEqual(stable.template, resolveManifestTemplate(request.version));

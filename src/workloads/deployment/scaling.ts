@@ -26,7 +26,12 @@ import type { StageProgress } from '../../model/rollout.ts';
 import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
-import { buildFencedPatch, createPendingProgress, type PlannedRequests, PROGRESS_DONE } from '../requests.ts';
+import {
+  buildJsonPatchWithLockTest,
+  createPendingStageProgress,
+  type PlannedRequests,
+  PROGRESS_DONE,
+} from '../requests.ts';
 import { toJson } from './read/shape.ts';
 
 type PinnedField = PinnedAutoscaler['fields'][number];
@@ -43,7 +48,7 @@ const areJsonValuesEqual = (a: Json, b: Json): boolean => toCanonicalJson(a) ===
  * True if an autoscaler field has the value at which the rollout holds it. A higher `minReplicas` also counts, because
  * it still keeps stable at its initial size or above.
  */
-const isFieldPinned = ({ path, current, held }: PinnedFieldState): boolean =>
+const isAutoscalerFieldOverridden = ({ path, current, held }: PinnedFieldState): boolean =>
   areJsonValuesEqual(current, held) ||
   (path === MIN_REPLICAS_PATH && typeof current === 'number' && typeof held === 'number' && current >= held);
 
@@ -54,7 +59,10 @@ const isFieldPinned = ({ path, current, held }: PinnedFieldState): boolean =>
 const isValueSetByRollout = ({ current, held, earlier = [] }: PinnedFieldState): boolean =>
   [held, ...earlier].some((value) => areJsonValuesEqual(current, value));
 
-const readPinnedFields = (object: KubeObject, { fields }: PinnedAutoscaler): readonly PinnedFieldState[] =>
+const readOverriddenAutoscalerFields = (
+  object: KubeObject,
+  { fields }: PinnedAutoscaler,
+): readonly PinnedFieldState[] =>
   fields.map((field) => ({ ...field, current: toJson(getValueAtPointer(object, field.path)) }));
 
 /** Returns the last segment of a JSON Pointer, such as `minReplicas`. */
@@ -62,7 +70,10 @@ const getFieldNameFromPointer = (path: string): string => splitJsonPointer(path)
 const formatFieldValue = (value: Json): string => (value === null ? 'nothing' : JSON.stringify(value));
 
 /** JSON Patch cannot test that a field is absent, so the object's `resourceVersion` is tested instead. */
-const buildFieldUnchangedTest = (object: KubeObject, { path, current }: PinnedFieldState): PatchOperation =>
+const buildJsonPatchTestForUnchangedField = (
+  object: KubeObject,
+  { path, current }: PinnedFieldState,
+): PatchOperation =>
   current === null
     ? buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '')
     : buildTestOperation(path, current);
@@ -83,11 +94,17 @@ const addAnnotationsMapIfMissing = (
  * Plans the patch that overrides the autoscaler's fields, such as `minReplicas`, for the duration of the rollout. The
  * patch first tests their original values. A deleted autoscaler is skipped, because it scales nothing.
  */
-export const planAutoscalerPin = (cache: ObjectCache, { autoscaler }: Target, guard: FencingGuard): PlannedRequests => {
+export const planAutoscalerOverridePatch = (
+  cache: ObjectCache,
+  { autoscaler }: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
   if (autoscaler === null) return ok([]);
   const object = getCachedObject(cache, autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const unpinnedFields = readPinnedFields(object, autoscaler).filter((field) => !isFieldPinned(field));
+  const unpinnedFields = readOverriddenAutoscalerFields(object, autoscaler).filter(
+    (field) => !isAutoscalerFieldOverridden(field),
+  );
   const changedField = unpinnedFields.find(({ current, was }) => !areJsonValuesEqual(current, was));
   if (changedField !== undefined) {
     const { path, current, was } = changedField;
@@ -97,11 +114,11 @@ export const planAutoscalerPin = (cache: ObjectCache, { autoscaler }: Target, gu
   }
   if (unpinnedFields.length === 0) return ok([]);
   const operations = unpinnedFields.flatMap((field) => [
-    buildFieldUnchangedTest(object, field),
+    buildJsonPatchTestForUnchangedField(object, field),
     buildAddOperation(field.path, field.held),
   ]);
   return ok([
-    buildFencedPatch(object, autoscaler.ref, guard, [
+    buildJsonPatchWithLockTest(object, autoscaler.ref, guard, [
       ...addAnnotationsMapIfMissing(object, unpinnedFields),
       ...operations,
     ]),
@@ -119,13 +136,18 @@ export const planAutoscalerMinimumRaise = (
 ): PlannedRequests => {
   const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const [field] = readPinnedFields(object, autoscaler).filter((candidate) => !isFieldPinned(candidate));
+  const [field] = readOverriddenAutoscalerFields(object, autoscaler).filter(
+    (candidate) => !isAutoscalerFieldOverridden(candidate),
+  );
   if (field === undefined) return ok([]);
   if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
     return problem(`it was changed to ${formatFieldValue(field.current)} outside this rollout`);
-  const raiseOperations = [buildFieldUnchangedTest(object, field), buildAddOperation(field.path, field.held)];
+  const raiseOperations = [
+    buildJsonPatchTestForUnchangedField(object, field),
+    buildAddOperation(field.path, field.held),
+  ];
   if (readFencingToken(object, guard.holder) !== null)
-    return ok([buildFencedPatch(object, autoscaler.ref, guard, raiseOperations)]);
+    return ok([buildJsonPatchWithLockTest(object, autoscaler.ref, guard, raiseOperations)]);
   const annotations = { ...object.metadata.annotations, [guard.holder.key]: guard.holder.value };
   const unchangedTest = buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
   return ok([
@@ -150,7 +172,7 @@ export const planAutoscalerRestore = (
   const { ref } = autoscaler;
   const object = getCachedObject(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const fieldsToRestore = readPinnedFields(object, autoscaler).filter(isValueSetByRollout);
+  const fieldsToRestore = readOverriddenAutoscalerFields(object, autoscaler).filter(isValueSetByRollout);
   if (fieldsToRestore.length === 0) return ok([]);
   if (readFencingToken(object, guard.holder) !== guard.holder.value)
     return problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed`);
@@ -158,14 +180,14 @@ export const planAutoscalerRestore = (
     buildTestOperation(field.path, field.current),
     field.was === null ? buildRemoveOperation(field.path) : buildAddOperation(field.path, field.was),
   ]);
-  return ok([buildFencedPatch(object, ref, guard, operations)]);
+  return ok([buildJsonPatchWithLockTest(object, ref, guard, operations)]);
 };
 
 /** Describes the autoscaler fields that were not restored because someone else changed them. */
 export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
   const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
-  return readPinnedFields(object, autoscaler)
+  return readOverriddenAutoscalerFields(object, autoscaler)
     .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
     .map(
       ({ path, current, was, held }) =>
@@ -173,17 +195,20 @@ export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscal
     );
 };
 
-export const getAutoscalerProgress = (
+export const getAutoscalerOverrideProgress = (
   cache: ObjectCache,
   { autoscaler }: Target,
   stage: 'hold-autoscaler' | 'release-autoscaler',
 ): StageProgress => {
   const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return PROGRESS_DONE;
-  const fields = readPinnedFields(object, autoscaler);
-  const isDone = stage === 'hold-autoscaler' ? fields.every(isFieldPinned) : !fields.some(isValueSetByRollout);
+  const fields = readOverriddenAutoscalerFields(object, autoscaler);
+  const isDone =
+    stage === 'hold-autoscaler' ? fields.every(isAutoscalerFieldOverridden) : !fields.some(isValueSetByRollout);
   const desiredState = stage === 'hold-autoscaler' ? 'held' : 'released';
-  return isDone ? PROGRESS_DONE : createPendingProgress(`${formatObjectRef(autoscaler.ref)} to be ${desiredState}`);
+  return isDone
+    ? PROGRESS_DONE
+    : createPendingStageProgress(`${formatObjectRef(autoscaler.ref)} to be ${desiredState}`);
 };
 
 /**
@@ -204,9 +229,9 @@ export const planCanaryMinReplicasRaise = (
   if ((minimum ?? 1) >= replicas || readFencingToken(object, guard.holder) !== guard.holder.value) return [];
   const maximum = spec?.maxReplicas ?? replicas;
   const operations = [
-    buildFieldUnchangedTest(object, { path: MIN_REPLICAS_PATH, was: null, held: null, current: minimum }),
+    buildJsonPatchTestForUnchangedField(object, { path: MIN_REPLICAS_PATH, was: null, held: null, current: minimum }),
     buildAddOperation(MIN_REPLICAS_PATH, replicas),
   ];
   if (maximum < replicas) operations.push(buildAddOperation(MAX_REPLICAS_PATH, replicas));
-  return [buildFencedPatch(object, ref, guard, operations)];
+  return [buildJsonPatchWithLockTest(object, ref, guard, operations)];
 };

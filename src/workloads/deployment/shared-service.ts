@@ -10,7 +10,7 @@ import { getPodSpec, hasPodFinished, listObjectItems } from '../../kube/objects/
 import { asStringMap, serviceSelectsLabels } from '../../kube/objects/selecting.ts';
 import type { ServiceSubsets } from '../../model/plan.ts';
 import { asRecord, asString } from '../../util/shape.ts';
-import { canRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
+import { canDestinationRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
 import type { Discovery } from './read/discovery.ts';
 import { isCreatedByThisRollout, listDeploymentPods } from './read/discovery.ts';
 import { canPodReceiveServiceTraffic } from './read/ports.ts';
@@ -131,7 +131,7 @@ const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own
  * A Service that also selects other workloads' pods is supported only if the router uses subsets, and one subset
  * contains only stable's pods.
  */
-export const resolveSharedService = (
+export const checkSharedServiceAndFindIstioSubsets = (
   cache: ObjectCache,
   discovery: Discovery,
   stable: Deployment,
@@ -169,7 +169,7 @@ const classifyIstioSubsets = (
     ...strays.map(({ metadata }) => metadata.labels ?? {}),
   ];
   const allSubsets = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace))
-    .filter((rule) => canRuleHostMatchService(rule, service.metadata.name, namespace))
+    .filter((rule) => canDestinationRuleHostMatchService(rule, service.metadata.name, namespace))
     .flatMap((rule) => asRecordArray(asRecord(rule['spec'])['subsets']))
     .map(({ name, labels }) => ({ name: asString(name) ?? '', labels: asStringMap(labels) }));
   // Several DestinationRules may define the same subset name for different callers, so every definition must qualify.

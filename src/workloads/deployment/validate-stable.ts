@@ -140,7 +140,7 @@ const findStableHealthProblem = (discovery: Discovery, stable: Deployment): Heal
  * True if stable's unready pods may be transient, as during a scale-up, a node replacement or another rollout. Always
  * false for `command: rollback`, which does not wait.
  */
-const canStableBecomeReady = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
+const mayStableBecomeReadyByItself = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
   request.version.kind !== 'previous' && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
 /** Checks that stable is running and ready, and is not paused, terminating or in the middle of a rolling update. */
@@ -153,7 +153,9 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment): rea
   const podProblem = describeWorstPodProblem(pods);
   const podProblemSuffix = podProblem === null ? '' : ` (${podProblem})`;
   const options =
-    canStableBecomeReady(discovery, stable) && arePodsOnlyStarting(pods) ? ({ passes: 'perhaps' } as const) : {};
+    mayStableBecomeReadyByItself(discovery, stable) && arePodsOnlyStarting(pods)
+      ? ({ passes: 'perhaps' } as const)
+      : {};
   return [createFinding(rule, where, `${where} ${message}${podProblemSuffix}.`, advice, options)];
 };
 

@@ -15,7 +15,7 @@ import {
   listKnativeReads,
   listRevisionPods,
 } from './read.ts';
-import { isRequestedVersionServing, listKnativeDiscoveryReads, resolveKnativeTarget } from './resolve.ts';
+import { isRequestedVersionServing, listKnativePreflightReads, resolveKnativeTarget } from './resolve.ts';
 
 const KNATIVE_API_GROUP = 'serving.knative.dev';
 
@@ -77,7 +77,7 @@ const buildSamplePodRequest = ({ namespace, canaryDeployment, succeeds }: Target
 export const knativeWorkload: Workload = {
   name: 'knative',
   permissions: KNATIVE_PERMISSIONS,
-  discoveryReads: listKnativeDiscoveryReads,
+  discoveryReads: listKnativePreflightReads,
   sameNameWorkloads: () => [],
   planManifestWrite: () => ({ write: null, findings: [] }),
   listServices: () => [],

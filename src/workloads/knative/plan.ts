@@ -9,7 +9,7 @@ import {
   findTrafficEntryIndexes,
   getKnativeTemplate,
   isSameKnativeTemplate,
-  pinEntryToRevision,
+  pinTrafficEntryToRevision,
   readKnativeTraffic,
 } from '../../kube/objects/knative.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
@@ -22,7 +22,7 @@ import { toJson } from '../deployment/read/shape.ts';
 import type { PlannedRequests } from '../requests.ts';
 import { isTrafficPinnedInSpec } from './read.ts';
 
-const buildGuardedServicePatch = (
+const buildKnativeServicePatchWithLockTest = (
   service: KubeObject,
   target: Target,
   guard: FencingGuard,
@@ -52,18 +52,20 @@ const planPinTrafficToStable = (service: KubeObject, target: Target, guard: Fenc
   const { stable } = findTrafficEntryIndexes(entries, target, tag);
   const traffic = entries.map(
     (entry, index): Json =>
-      index === stable ? pinEntryToRevision(entry, target.succeeds?.stable ?? '', entry.percent) : toJson(entry.fields),
+      index === stable
+        ? pinTrafficEntryToRevision(entry, target.succeeds?.stable ?? '', entry.percent)
+        : toJson(entry.fields),
   );
-  return buildGuardedServicePatch(service, target, guard, [buildAddOperation('/spec/traffic', traffic)]);
+  return buildKnativeServicePatchWithLockTest(service, target, guard, [buildAddOperation('/spec/traffic', traffic)]);
 };
 
-const planTemplateReplacement = (
+const planKnativeTemplateReplacement = (
   service: KubeObject,
   target: Target,
   guard: FencingGuard,
   template: Json,
 ): PlannedRequests =>
-  buildGuardedServicePatch(service, target, guard, [
+  buildKnativeServicePatchWithLockTest(service, target, guard, [
     buildTestOperation('/spec/template', toJson(getKnativeTemplate(service))),
     buildAddOperation('/spec/template', template),
   ]);
@@ -82,16 +84,16 @@ const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingG
         `${where} would send all traffic to a new revision, because \`latestRevision: true\` was restored outside this rollout`,
       );
   }
-  return planTemplateReplacement(service, target, guard, target.succeeds?.released ?? null);
+  return planKnativeTemplateReplacement(service, target, guard, target.succeeds?.released ?? null);
 };
 
 /**
  * Restores the old template only if the Service still has the released one, so that a newer deployment by someone else
  * is kept.
  */
-const planOldTemplateRestore = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests =>
+const planKnativeTemplateRestore = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests =>
   isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released)
-    ? planTemplateReplacement(service, target, guard, target.succeeds?.before ?? null)
+    ? planKnativeTemplateReplacement(service, target, guard, target.succeeds?.before ?? null)
     : ok([]);
 
 /**
@@ -112,7 +114,7 @@ export const planKnativeStage = (
     case 'canary':
       return planCanaryRevision(service, target, guard);
     case 'withdraw':
-      return planOldTemplateRestore(service, target, guard);
+      return planKnativeTemplateRestore(service, target, guard);
     default:
       return ok([]);
   }

@@ -3,7 +3,7 @@
 import { isConditionTrue } from '../../kube/objects/conditions.ts';
 import {
   buildKnativeServiceRef,
-  findUpToDateCondition,
+  findConditionOfCurrentGeneration,
   getKnativeTemplate,
   getLatestCreatedRevision,
   getLatestReadyRevision,
@@ -20,7 +20,7 @@ import { describeWorstPodProblem } from '../deployment/read/pod-problem.ts';
 import { buildRestartFingerprintsByPod } from '../deployment/read/restarts.ts';
 import { asRecordArray, listPodSpecContainers, toSanitizedLine } from '../deployment/read/shape.ts';
 import { hashPodTemplate } from '../deployment/read/template.ts';
-import { createPendingProgress, PROGRESS_DONE } from '../requests.ts';
+import { createPendingStageProgress, PROGRESS_DONE } from '../requests.ts';
 import {
   buildRevisionPodListRef,
   describeFailedCondition,
@@ -44,7 +44,7 @@ const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
 };
 
 const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
-  if (isConditionTrue(findUpToDateCondition(revision, 'Ready'))) return null;
+  if (isConditionTrue(findConditionOfCurrentGeneration(revision, 'Ready'))) return null;
   const conditionFailure = describeFailedCondition(revision, 'Ready');
   return describeWorstPodProblem(pods) ?? (conditionFailure === null ? null : toSanitizedLine(conditionFailure));
 };
@@ -56,7 +56,7 @@ const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject
 const readRevisionStatus = (cache: ObjectCache, target: Target, version: VersionRole): VersionStatus | null => {
   const revision = getCachedObject(cache, getRevisionRef(target, version));
   if (revision === null || cache.objects.get(toCacheKey(buildKnativeServiceRef(target))) === null) return null;
-  const isReady = isConditionTrue(findUpToDateCondition(revision, 'Ready'));
+  const isReady = isConditionTrue(findConditionOfCurrentGeneration(revision, 'Ready'));
   const pods = listRevisionPods(cache, target, version);
   const werePodsRead = cache.lists.has(toCacheKey(buildRevisionPodListRef(target, version)));
   const digests = asRecordArray(asRecord(revision['status'])['containerStatuses']).map(({ imageDigest }) =>
@@ -88,11 +88,11 @@ export const observeKnativeRevisions = (
 const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgress => {
   const isPinned =
     isTrafficPinnedInSpec(service, target) &&
-    isConditionTrue(findUpToDateCondition(service, 'RoutesReady')) &&
+    isConditionTrue(findConditionOfCurrentGeneration(service, 'RoutesReady')) &&
     isTrafficPinnedInStatus(service);
   return isPinned
     ? PROGRESS_DONE
-    : createPendingProgress(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
+    : createPendingStageProgress(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
 };
 
 /**
@@ -106,7 +106,7 @@ const FATAL_REVISION_REASONS = new Set(['ContainerMissing', 'ProgressDeadlineExc
  * (MarkConfigurationNotReconciled in pkg/apis/serving/v1/service_lifecycle.go).
  */
 const findCreatedRevisionName = (service: KubeObject, target: Target): string | null => {
-  const configurationsReady = findUpToDateCondition(service, 'ConfigurationsReady');
+  const configurationsReady = findConditionOfCurrentGeneration(service, 'ConfigurationsReady');
   const hasReleasedTemplate = isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released);
   return hasReleasedTemplate && configurationsReady !== null && configurationsReady['reason'] !== 'OutOfDate'
     ? getLatestCreatedRevision(service)
@@ -119,20 +119,20 @@ const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, targ
   if (revision === null) {
     const createdName = findCreatedRevisionName(service, target);
     if (createdName === null || createdName === name)
-      return createPendingProgress(`Knative to create revision ${name}`);
+      return createPendingStageProgress(`Knative to create revision ${name}`);
     return {
       kind: 'failed',
       code: 'canary-not-ready',
       reason: `Knative created revision ${createdName} instead of ${name}`,
     };
   }
-  const readyCondition = findUpToDateCondition(revision, 'Ready');
+  const readyCondition = findConditionOfCurrentGeneration(revision, 'Ready');
   if (isConditionTrue(readyCondition)) return PROGRESS_DONE;
   const reason = describeRevisionProblem(revision, listRevisionPods(cache, target, 'canary')) ?? 'it is starting';
   const isFatal =
     readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(asString(readyCondition['reason']) ?? '');
   if (isFatal) return { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${reason}` };
-  return createPendingProgress(`revision ${name} to be ready: ${reason}`);
+  return createPendingStageProgress(`revision ${name} to be ready: ${reason}`);
 };
 
 /**
@@ -141,20 +141,22 @@ const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, targ
  */
 const getTemplateRestoreProgress = (service: KubeObject, target: Target): StageProgress => {
   if (isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released))
-    return createPendingProgress('the old template to be restored');
+    return createPendingStageProgress('the old template to be restored');
   const [latestCreatedName, latestReadyName] = [getLatestCreatedRevision(service), getLatestReadyRevision(service)];
   const isReady =
-    isConditionTrue(findUpToDateCondition(service, 'ConfigurationsReady')) && latestCreatedName === latestReadyName;
+    isConditionTrue(findConditionOfCurrentGeneration(service, 'ConfigurationsReady')) &&
+    latestCreatedName === latestReadyName;
   if (isReady && latestReadyName !== target.canaryDeployment) return PROGRESS_DONE;
   const reason = describeFailedCondition(service, 'ConfigurationsReady');
-  return createPendingProgress(
+  return createPendingStageProgress(
     `a revision of the old version to be ready${reason === null ? '' : `: ${toSanitizedLine(reason)}`}`,
   );
 };
 
 export const getKnativeStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
   const service = getCachedObject(cache, buildKnativeServiceRef(target));
-  if (service === null) return createPendingProgress(`${formatObjectRef(buildKnativeServiceRef(target))} to exist`);
+  if (service === null)
+    return createPendingStageProgress(`${formatObjectRef(buildKnativeServiceRef(target))} to exist`);
   switch (stage.kind) {
     case 'pin':
       return getTrafficPinProgress(service, target);

@@ -1,8 +1,8 @@
 import { formatReasonAndMessage, isConditionTrue } from '../../kube/objects/conditions.ts';
 import {
   buildKnativeServiceRef,
+  findConditionOfCurrentGeneration,
   findTrafficEntryIndexes,
-  findUpToDateCondition,
   getLatestReadyRevision,
   KNATIVE_REVISION_KIND,
   readKnativeTraffic,
@@ -80,8 +80,8 @@ export const buildRevisionPodsRegexes = (
  */
 export const isRevisionScaledToZero = (cache: ObjectCache, target: Target, version: VersionRole): boolean => {
   const revision = getCachedObject(cache, getRevisionRef(target, version));
-  if (revision === null || !isConditionTrue(findUpToDateCondition(revision, 'Ready'))) return false;
-  return findUpToDateCondition(revision, 'Active')?.['status'] === 'False';
+  if (revision === null || !isConditionTrue(findConditionOfCurrentGeneration(revision, 'Ready'))) return false;
+  return findConditionOfCurrentGeneration(revision, 'Active')?.['status'] === 'False';
 };
 
 /**
@@ -89,7 +89,7 @@ export const isRevisionScaledToZero = (cache: ObjectCache, target: Target, versi
  * true or missing.
  */
 export const describeFailedCondition = (object: KubeObject, type: string): string | null => {
-  const condition = findUpToDateCondition(object, type);
+  const condition = findConditionOfCurrentGeneration(object, type);
   if (condition === null || isConditionTrue(condition)) return null;
   return formatReasonAndMessage(condition) || null;
 };

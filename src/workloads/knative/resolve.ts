@@ -6,7 +6,7 @@ import type { Finding } from '../../findings/finding.ts';
 import { createFinding } from '../../findings/finding.ts';
 import { isConditionTrue } from '../../kube/objects/conditions.ts';
 import {
-  findUpToDateCondition,
+  findConditionOfCurrentGeneration,
   getKnativeTemplate,
   getLatestCreatedRevision,
   getLatestReadyRevision,
@@ -28,7 +28,7 @@ import { describeFailedCondition, findServingRevisionName, KNATIVE_SERVICE_LABEL
 
 export const KNATIVE_SERVICE_TITLE = 'Knative Service';
 
-export const listKnativeDiscoveryReads = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
+export const listKnativePreflightReads = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
   createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment),
   createListRef(KNATIVE_REVISION_KIND, namespace, `${KNATIVE_SERVICE_LABEL}=${deployment}`),
 ];
@@ -36,7 +36,7 @@ export const listKnativeDiscoveryReads = ({ namespace, deployment }: WorkloadReq
 const findKnativeService = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
   getCachedObject(cache, createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment));
 
-const createServiceFindingBuilder =
+const createKnativeServiceFindingBuilder =
   ({ namespace, deployment }: WorkloadRequest) =>
   (rule: RuleId, text: string, advice: string): Finding => {
     const where = `${KNATIVE_SERVICE_TITLE} ${namespace}/${deployment}`;
@@ -62,11 +62,11 @@ export const predictNextRevisionName = (service: KubeObject): string | null => {
 const MAX_SERVICE_NAME_LENGTH = 46;
 
 const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
-  const buildFinding = createServiceFindingBuilder(request);
+  const buildFinding = createKnativeServiceFindingBuilder(request);
   const { name, deletionTimestamp } = service.metadata;
   if (deletionTimestamp !== undefined)
     return [buildFinding('stable-terminating', 'is being deleted', 'Recreate it first.')];
-  if (!isConditionTrue(findUpToDateCondition(service, 'Ready'))) {
+  if (!isConditionTrue(findConditionOfCurrentGeneration(service, 'Ready'))) {
     const reason = describeFailedCondition(service, 'Ready');
     const text = `is not ready${reason === null ? '' : ` (${reason})`}`;
     return [buildFinding('stable-not-ready', text, 'Wait until it is ready, or fix it first.')];
@@ -168,7 +168,7 @@ export const resolveKnativeTarget: Workload['resolve'] = (cache, request) => {
     const advice = `Check \`kubectl -n ${request.namespace} get ksvc\`. For a Deployment, omit the \`ksvc/\` prefix.`;
     return {
       target: null,
-      findings: [createServiceFindingBuilder(request)('deployment-missing', 'does not exist', advice)],
+      findings: [createKnativeServiceFindingBuilder(request)('deployment-missing', 'does not exist', advice)],
     };
   }
   const healthProblems = checkKnativeServiceReleasable(service, request);
@@ -184,7 +184,7 @@ export const resolveKnativeTarget: Workload['resolve'] = (cache, request) => {
 /** True if the Knative Service's latest revision has the requested images, is ready and serves the traffic. */
 export const isRequestedVersionServing: Workload['isUnchanged'] = (cache, request) => {
   const service = findKnativeService(cache, request);
-  if (service === null || !isConditionTrue(findUpToDateCondition(service, 'Ready'))) return false;
+  if (service === null || !isConditionTrue(findConditionOfCurrentGeneration(service, 'Ready'))) return false;
   const [servingName, latestReadyName] = [findServingRevisionName(service), getLatestReadyRevision(service)];
   if (servingName !== getLatestCreatedRevision(service) || servingName !== latestReadyName) return false;
   const { images, findings } = assignImagesToKnativeContainers(service, request);

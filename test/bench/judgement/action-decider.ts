@@ -8,9 +8,9 @@ import {
   updateEvidence,
 } from '../../../src/analysis/evidence.ts';
 import {
+  addReferenceCountsToDispersionEstimate,
   createDispersionState,
-  recordReferenceDispersion,
-  recordSubjectBursts,
+  recordFailureBurstsOfTestedVersion,
 } from '../../../src/analysis/overdispersion.ts';
 import {
   analyseMetrics,
@@ -158,9 +158,9 @@ const withDispersionUpdate = (
   calibration: Calibration,
 ): EvidenceStream => {
   if (pods === undefined) return stream;
-  const clumps = recordSubjectBursts(stream.clumps ?? createDispersionState(calibration), pods.canary);
+  const clumps = recordFailureBurstsOfTestedVersion(stream.clumps ?? createDispersionState(calibration), pods.canary);
   return applyLatestDispersionEstimate(
-    { ...stream, clumps: recordReferenceDispersion(clumps, pods.stable, SIMULATED_POLL_SECONDS * 1000) },
+    { ...stream, clumps: addReferenceCountsToDispersionEstimate(clumps, pods.stable, SIMULATED_POLL_SECONDS * 1000) },
     calibration,
   );
 };

@@ -9,7 +9,7 @@ import { createActionLog, ignoreStreamErrors, tryWriteRunnerFile } from '../../.
 import { onCancelSignal } from '../../../src/action/runner/signals.ts';
 import { readActionInputs } from '../../../src/action/runner/toolkit.ts';
 import { formatWorkflowCommand, toSafeLogLine } from '../../../src/action/runner/workflow-commands.ts';
-import { createConfigFinding, getInputPosition } from '../../../src/findings/position.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../../../src/findings/position.ts';
 import { readRunContext } from '../../../src/github/context.ts';
 import { createCoalescingWriter } from '../../../src/github/latest-only.ts';
 import { createJobSummaryReporter, resolvePodLogsMode } from '../../../src/github/reporters.ts';
@@ -266,7 +266,7 @@ describe('workflow annotations', () => {
   });
 
   test('prints at most ten annotations, and the last one counts the omitted findings', () => {
-    const issue = createConfigFinding('invalid-steps', getInputPosition('a'), 'm');
+    const issue = createConfigFinding('invalid-steps', buildWholeInputPosition('a'), 'm');
     const reason = { code: 'invalid-config', text: 't', metric: null } as const;
     const issues = Array.from({ length: 30 }, () => issue);
     const lines = captureAnnotations({ kind: 'rejected', reason, findings: issues, subject: null });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alignReadingsByTime } from '../../../src/analysis/alignment.ts';
+import { alignCanaryAndStableScrapes } from '../../../src/analysis/alignment.ts';
 import type { OpenReading } from '../../../src/model/metric.ts';
 
 const buildReading = (pod: string, from: number, requests: number, failures = 0): OpenReading => ({
@@ -8,7 +8,7 @@ const buildReading = (pod: string, from: number, requests: number, failures = 0)
 });
 
 const alignCanaryWithStable = (canary: readonly OpenReading[], stable: readonly OpenReading[], targets = 1) =>
-  alignReadingsByTime(canary, { subject: canary, reference: stable, targets, scrapeMs: 30_000 });
+  alignCanaryAndStableScrapes(canary, { subject: canary, reference: stable, targets, scrapeMs: 30_000 });
 
 describe('time alignment of canary and stable readings', () => {
   const canary = [buildReading('c', 40, 100, 10)];

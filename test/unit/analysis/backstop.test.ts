@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { estimateTotalFailureCost } from '../../../src/analysis/forecast.ts';
+import { estimateCostOfFullyBrokenCanary } from '../../../src/analysis/forecast.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import {
@@ -101,7 +101,7 @@ describe('the obvious-failure rule under any calibration', () => {
             requestsPerSecond: 12,
             rates: [{ bound: null, failureRatio }],
           };
-          const forecast = estimateTotalFailureCost(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
+          const forecast = estimateCostOfFullyBrokenCanary(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
 
           expect(forecast).toBeLessThanOrEqual(25);
           expect(Math.abs(forecast - countRequestsUntilRollback(calibration, 1, failureRatio))).toBeLessThanOrEqual(1);
@@ -180,7 +180,7 @@ describe('the obvious-failure rule', () => {
       recordCounterTotals(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [0, 50], stable: [4, 950] }),
       1,
     );
-    const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, wanted: toWeightOnlyTraffic(10_000) } };
+    const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, wanted: buildTrafficSplitFromWeight(10_000) } };
 
     expect(
       getFirstMetricState(recordCounterTotals(allOnCanary, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { compareWithStableBaseline, withoutDuplicateScrapes } from '../../../src/analysis/baseline.ts';
 import { computeEvidenceScore } from '../../../src/analysis/evidence.ts';
-import { createEvidenceStream, NO_REQUEST_COUNTS } from '../../../src/analysis/metric-state.ts';
+import { createSequentialTestState, NO_REQUEST_COUNTS } from '../../../src/analysis/metric-state.ts';
 import type { EvidenceStream, RequestCounts } from '../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../src/model/sample.ts';
 import { createRandomStream } from '../../sandbox/random.ts';
@@ -54,7 +54,7 @@ describe("the test against stable's baseline", () => {
   const computePeakScore = (baseline: RequestCounts, polls: readonly RequestCounts[], phi = 1): number => {
     const settings = { steps: 2, tolerance: 1.1, phi, ceiling: null, floor: null };
     let stream: EvidenceStream = {
-      ...createEvidenceStream(null),
+      ...createSequentialTestState(null),
       total: { stable: baseline, canary: NO_REQUEST_COUNTS },
     };
     const scores = polls.map((subject) => {

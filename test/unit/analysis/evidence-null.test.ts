@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
-  computeCeilingScore,
+  computeEvidenceOfExceedingCeiling,
   computeEvidenceScore,
   type EvidenceObservation,
   type EvidenceSettings,
@@ -260,7 +260,7 @@ describe('the evidence score of a good release', () => {
       const rounds = [0, 0, 1, 2].map((step) => enumerateIndependentFailures({ step, n: 2, rest: 2 }, 0.25, 0.25));
 
       const { least, most } = computeExpectedDrift(rounds, settings, (evidence) =>
-        computeCeilingScore(evidence, arm, 3),
+        computeEvidenceOfExceedingCeiling(evidence, arm, 3),
       );
 
       expect(least).toBeGreaterThan(-ROUNDING_ERROR);

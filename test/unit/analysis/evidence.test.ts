@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  computeCeilingScore,
+  computeEvidenceOfExceedingCeiling,
   computeEvidenceScore,
   computeFailureRatioUpperLimit,
   computeKlDivergence,
@@ -198,8 +198,8 @@ describe('properties of the evidence score', () => {
           ...[subject, reference].flatMap(({ requests, failures }) => [requests, failures]),
           ...[
             computeEvidenceScore(evidence, settings),
-            computeCeilingScore(evidence, 'subject'),
-            computeCeilingScore(evidence, 'reference'),
+            computeEvidenceOfExceedingCeiling(evidence, 'subject'),
+            computeEvidenceOfExceedingCeiling(evidence, 'reference'),
           ],
         ];
 
@@ -286,7 +286,7 @@ describe('computeEvidenceScore', () => {
     const settings = { ...DEFAULT_SETTINGS, ceiling: 0.02 };
     const evidence = accumulateEvidence([buildTick(buildCounts(1_000, 60), buildCounts(9_000, 540))], settings);
 
-    const ceilingScore = computeCeilingScore(evidence, 'subject', 5);
+    const ceilingScore = computeEvidenceOfExceedingCeiling(evidence, 'subject', 5);
 
     expect(ceilingScore).toBeGreaterThan(1e6);
     expectCloseTo(
@@ -304,7 +304,7 @@ describe('computeEvidenceScore', () => {
       settings,
     );
 
-    expect(computeCeilingScore(evidence, 'subject', 5)).toBeGreaterThan(1_000);
+    expect(computeEvidenceOfExceedingCeiling(evidence, 'subject', 5)).toBeGreaterThan(1_000);
     expect(computeEvidenceScore(evidence, settings)).toBeGreaterThan(1_000);
   });
 
@@ -318,10 +318,11 @@ describe('computeEvidenceScore', () => {
       DEFAULT_SETTINGS,
     );
 
-    expect(computeCeilingScore(withCeiling, 'reference')).toBeGreaterThan(1e6);
-    expect([computeCeilingScore(withoutCeiling, 'subject'), computeCeilingScore(withoutCeiling, 'reference')]).toEqual([
-      1, 1,
-    ]);
+    expect(computeEvidenceOfExceedingCeiling(withCeiling, 'reference')).toBeGreaterThan(1e6);
+    expect([
+      computeEvidenceOfExceedingCeiling(withoutCeiling, 'subject'),
+      computeEvidenceOfExceedingCeiling(withoutCeiling, 'reference'),
+    ]).toEqual([1, 1]);
   });
 
   test('caps the evidence score at 1e12, so that it can be saved', () => {

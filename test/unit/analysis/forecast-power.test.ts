@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../../../src/analysis/evidence.ts';
 import {
+  estimateCostOfFullyBrokenCanary,
   estimateDetectionTimes,
-  estimateTotalFailureCost,
   type ForecastSchedule,
   type TrafficProfile,
 } from '../../../src/analysis/forecast.ts';
@@ -228,15 +228,19 @@ describe('estimateDetectionTimes', () => {
   });
 });
 
-describe('estimateTotalFailureCost', () => {
+describe('estimateCostOfFullyBrokenCanary', () => {
   test('counts the canary’s requests until the first poll that can detect a total failure', () => {
-    expect(estimateTotalFailureCost(buildTrafficProfile(100, 0.01), SCHEDULE)).toEqual({
+    expect(estimateCostOfFullyBrokenCanary(buildTrafficProfile(100, 0.01), SCHEDULE)).toEqual({
       ms: 5_000,
       requests: 25,
       mostRequests: 25,
     });
     expect(
-      estimateTotalFailureCost(buildTrafficProfile(1000, 0.01), { ...SCHEDULE, scrapeMs: 15_000, sampleMs: 15_000 }),
+      estimateCostOfFullyBrokenCanary(buildTrafficProfile(1000, 0.01), {
+        ...SCHEDULE,
+        scrapeMs: 15_000,
+        sampleMs: 15_000,
+      }),
     ).toEqual({
       ms: 15_000,
       requests: 750,
@@ -245,7 +249,7 @@ describe('estimateTotalFailureCost', () => {
   });
 
   test('continues the cost estimate into the next step if the first has too few requests', () => {
-    const cost = estimateTotalFailureCost(buildTrafficProfile(0.6, 0.01), SCHEDULE);
+    const cost = estimateCostOfFullyBrokenCanary(buildTrafficProfile(0.6, 0.01), SCHEDULE);
 
     // The canary gets 1.8 requests in the first minute, and its third request 20s later.
     expect(cost?.ms).toBeGreaterThan(60_000);
@@ -254,6 +258,6 @@ describe('estimateTotalFailureCost', () => {
   });
 
   test('gives no cost estimate if the whole plan has too few requests', () => {
-    expect(estimateTotalFailureCost(buildTrafficProfile(0.01, 0.01), SCHEDULE)).toBeNull();
+    expect(estimateCostOfFullyBrokenCanary(buildTrafficProfile(0.01, 0.01), SCHEDULE)).toBeNull();
   });
 });

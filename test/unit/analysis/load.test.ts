@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { applyLoadRound, INITIAL_LOAD_STATE } from '../../../src/analysis/load.ts';
+import { analyseLoadTestRound, INITIAL_LOAD_STATE } from '../../../src/analysis/load.ts';
 import { type LoadResult, type LoadState, loadStateSchema, type PlannedRequest } from '../../../src/model/load.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
 import { createRandomStream } from '../../sandbox/random.ts';
@@ -35,7 +35,7 @@ const runLoad = (
       judgement: ANALYSIS_SETTINGS,
       step: Math.floor(second / 60) - 1,
     };
-    state = applyLoadRound(state, { at: second * 1_000, results, trouble: null }, options);
+    state = analyseLoadTestRound(state, { at: second * 1_000, results, trouble: null }, options);
   }
   return state;
 };

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { calibrateMetric } from '../../../src/analysis/calibration.ts';
 import {
+  addReferenceCountsToDispersionEstimate,
   createDispersionState,
   estimateDispersion,
-  recordReferenceDispersion,
-  recordSubjectBursts,
+  recordFailureBurstsOfTestedVersion,
 } from '../../../src/analysis/overdispersion.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
@@ -26,10 +26,13 @@ const estimatePhiFromStableFailures = (failures: (block: number, pod: number) =>
   const counts = Array.from({ length: 24 }, (_, block) =>
     [0, 1, 2, 3].map((pod) => ({ pod: `s-${pod}`, at: block * 5_000, requests: 100, failures: failures(block, pod) })),
   );
-  const dispersion = recordSubjectBursts(createDispersionState(NO_HISTORY_CALIBRATION), [
+  const dispersion = recordFailureBurstsOfTestedVersion(createDispersionState(NO_HISTORY_CALIBRATION), [
     { pod: 'c', at: 0, requests: 20, failures: 5 },
   ]);
-  return estimateDispersion(recordReferenceDispersion(dispersion, counts.flat(), 1_000), NO_HISTORY_CALIBRATION);
+  return estimateDispersion(
+    addReferenceCountsToDispersionEstimate(dispersion, counts.flat(), 1_000),
+    NO_HISTORY_CALIBRATION,
+  );
 };
 
 const recordFirstCanaryFailures = (failures: number): Rollout => {
@@ -142,10 +145,10 @@ describe('burst size estimation without history', () => {
 
   test('counts a burst of thirty failures in full, unless stable has just had one too', () => {
     const burst = [{ pod: '', at: 0, requests: 500, failures: 30 }];
-    const dispersion = recordSubjectBursts(createDispersionState(NO_HISTORY_CALIBRATION), burst);
+    const dispersion = recordFailureBurstsOfTestedVersion(createDispersionState(NO_HISTORY_CALIBRATION), burst);
 
     expect(
-      [dispersion, recordReferenceDispersion(dispersion, burst, 1_000)].map((state) =>
+      [dispersion, addReferenceCountsToDispersionEstimate(dispersion, burst, 1_000)].map((state) =>
         estimateDispersion(state, NO_HISTORY_CALIBRATION),
       ),
     ).toEqual([1, 5]);

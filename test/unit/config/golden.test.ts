@@ -8,7 +8,11 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.ts';
 import type { Finding } from '../../../src/findings/finding.ts';
-import { createConfigFinding, formatFindingWithPosition, getInputPosition } from '../../../src/findings/position.ts';
+import {
+  buildWholeInputPosition,
+  createConfigFinding,
+  formatFindingWithPosition,
+} from '../../../src/findings/position.ts';
 import { isRecord } from '../../../src/util/shape.ts';
 import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from './fixtures.ts';
 
@@ -40,7 +44,9 @@ const parseCase = (testCase: unknown): ConfigResult => {
       unknownInputs: unknown,
       file: file === null ? null : { path: '.github/canary.yml', text: file },
       fileIssue:
-        fileIssue === null ? null : createConfigFinding('invalid-config-file', getInputPosition('config'), fileIssue),
+        fileIssue === null
+          ? null
+          : createConfigFinding('invalid-config-file', buildWholeInputPosition('config'), fileIssue),
       readWorkspaceFile: (path) => {
         const text = Object.hasOwn(workspace, path) ? workspace[path] : undefined;
         return text === undefined ? { kind: 'missing' } : { kind: 'read', text };

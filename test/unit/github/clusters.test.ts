@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { GitHubClient } from '../../../src/github/client.ts';
-import { type CombinedReporter, createCombinedReporter } from '../../../src/github/clusters/reporter.ts';
-import { buildRejection } from '../../../src/model/rejection.ts';
+import { type CombinedReporter, createReleaseGroupReporter } from '../../../src/github/clusters/reporter.ts';
+import { buildRejectedRunOutcome } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { renderClustersComment } from '../../../src/report/clusters.ts';
 import { ok, problem } from '../../../src/util/units.ts';
@@ -55,7 +55,14 @@ const createClusterJob = (client: GitHubClient, cluster: string, clusters = WAVE
   const context = buildTestRunContext();
   const target = { namespace: 'shop', deployment: 'checkout', cluster };
   const commonOptions = { comment: 'auto', own: null, now: () => toEpochMs('10:10:00'), isNews: () => true } as const;
-  const reporter = createCombinedReporter({ ...commonOptions, client, context, target, clusters, warn: expect.fail });
+  const reporter = createReleaseGroupReporter({
+    ...commonOptions,
+    client,
+    context,
+    target,
+    clusters,
+    warn: expect.fail,
+  });
   const withJobIdentity = (rollout: Rollout): Rollout => ({
     ...rollout,
     plan: { ...rollout.plan, run: { ...rollout.plan.run, id: context.runId, cluster, clusters } },
@@ -78,7 +85,7 @@ const runServiceJob = async (
   const [context, [namespace = '', deployment = '']] = [buildTestRunContext(), name.split('/')];
   const commonOptions = { comment: 'auto', own: null, now: () => toEpochMs('10:10:00'), isNews: () => true } as const;
   const target = { namespace, deployment, cluster };
-  const reporter = createCombinedReporter({ ...commonOptions, client, context, target, warn: expect.fail });
+  const reporter = createReleaseGroupReporter({ ...commonOptions, client, context, target, warn: expect.fail });
   const withJobIdentity = ({ plan, ...rollout }: Rollout): Rollout => ({
     ...rollout,
     plan: {
@@ -153,7 +160,7 @@ describe('the combined report for all clusters', () => {
     await createClusterJob(createInProcessClient(github), 'eu').end(promotedRollout);
     for (const name of ['eu', 'us'])
       await createClusterJob(createInProcessClient(github), name).reporter.conclude(
-        buildRejection('lock-held', 'held'),
+        buildRejectedRunOutcome('lock-held', 'held'),
         [],
         [],
       );

@@ -1,11 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { isInterimStatusText, parseFailureOutcome, withoutDeploymentPrefix } from '../../../src/github/status-text.ts';
+import {
+  isRollingBackOrNoOpDescription,
+  parseOutcomeFromFailedCommitStatus,
+  withoutDeploymentPrefix,
+} from '../../../src/github/status-text.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { ALL_NOTIFICATION_FIXTURES } from '../notifiers/fixtures.ts';
 
 const classifyStatusDescription = (description: string): string => {
   const text = withoutDeploymentPrefix(description);
-  return isInterimStatusText(text) ? 'interim' : parseFailureOutcome(text);
+  return isRollingBackOrNoOpDescription(text) ? 'interim' : parseOutcomeFromFailedCommitStatus(text);
 };
 
 describe('parsing of commit status descriptions', () => {

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createGitHubClient } from '../../../src/github/client.ts';
-import { withPullRequest } from '../../../src/github/comment.ts';
+import { withPullRequestOfCommit } from '../../../src/github/comment.ts';
 import { parseCommentEvent } from '../../../src/github/comment-event.ts';
 import type { RunContext } from '../../../src/github/context.ts';
 import { buildGitHubReporters } from '../../../src/github/reporters.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
-import { buildRejection } from '../../../src/model/rejection.ts';
+import { buildRejectedRunOutcome } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { promotedRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestPlan, toEpochMs } from '../../fakes/rollout.ts';
@@ -66,7 +66,7 @@ const buildRolloutStartedBy = (run: Partial<Rollout['plan']['run']>): Rollout =>
 
 describe('GitHub reports of a control command', () => {
   test.each([
-    ['a refused command', buildRejection('command-refused', 'no')],
+    ['a refused command', buildRejectedRunOutcome('command-refused', 'no')],
     [
       'a command that was handed over',
       { kind: 'accepted', reason: { code: 'handed-over', text: 'x', metric: null }, rollouts: [], failed: false },
@@ -91,15 +91,19 @@ describe('GitHub reports of a control command', () => {
     async (code) => {
       const { comment } = commentEventContext;
 
-      await reportOutcome(commentEventContext, buildRejection(code, 'no'), false);
+      await reportOutcome(commentEventContext, buildRejectedRunOutcome(code, 'no'), false);
       expect(server.calls).toEqual([]);
-      await reportOutcome({ ...commentEventContext, comment: null, origin: 'same' }, buildRejection(code, 'no'), false);
+      await reportOutcome(
+        { ...commentEventContext, comment: null, origin: 'same' },
+        buildRejectedRunOutcome(code, 'no'),
+        false,
+      );
       expect([comment === null, listWriteRequests().length]).toEqual([false, 2]);
     },
   );
 
   test('a rejected release writes both the comment and the commit status', async () => {
-    await reportOutcome(buildTestRunContext(), buildRejection('invalid-config', 'no'), false);
+    await reportOutcome(buildTestRunContext(), buildRejectedRunOutcome('invalid-config', 'no'), false);
 
     expect(listWriteRequests()).toHaveLength(2);
   });
@@ -144,11 +148,11 @@ describe('a rollout that another run started', () => {
   });
 });
 
-describe('withPullRequest', () => {
+describe('withPullRequestOfCommit', () => {
   const lookUpPullRequest = async (status: number, body: unknown) => {
     const github = await startScriptedGitHub(() => ({ status, body }));
     const context = buildTestRunContext({ pullRequest: null });
-    const resolvedContext = await withPullRequest(
+    const resolvedContext = await withPullRequestOfCommit(
       createGitHubClient({ token: 't', apiUrl: github.url, retryMs: 1 }),
       context,
     );
@@ -178,15 +182,15 @@ describe('withPullRequest', () => {
       retryMs: 1,
     });
 
-    expect(await withPullRequest(shortTimeoutClient, context)).toEqual(context);
+    expect(await withPullRequestOfCommit(shortTimeoutClient, context)).toEqual(context);
     await github.close();
   });
 
   test('skips the pull request lookup if the event names one, or if there is no token', async () => {
     const context = buildTestRunContext({ pullRequest: 7 });
 
-    expect(await withPullRequest(createTestClient(), context)).toBe(context);
-    expect(await withPullRequest(null, buildTestRunContext({ pullRequest: null }))).toMatchObject({
+    expect(await withPullRequestOfCommit(createTestClient(), context)).toBe(context);
+    expect(await withPullRequestOfCommit(null, buildTestRunContext({ pullRequest: null }))).toMatchObject({
       pullRequest: null,
     });
     expect(server.calls).toEqual([]);

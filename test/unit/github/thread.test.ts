@@ -1,10 +1,10 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { authorizeCommandActor, getTriggeringActor } from '../../../src/github/actor.ts';
 import type { GitHubClient } from '../../../src/github/client.ts';
-import { openCommandThread } from '../../../src/github/command-reply.ts';
+import { createCommentCommandResponder } from '../../../src/github/command-reply.ts';
 import type { RunContext } from '../../../src/github/context.ts';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
-import { buildRejection } from '../../../src/model/rejection.ts';
+import { buildRejectedRunOutcome } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import type { MockGitHub } from '../../sandbox/github/index.ts';
@@ -31,7 +31,7 @@ const openTestThread = (
   client: GitHubClient | null = createSandboxGitHubClient(sandbox.github),
 ) => {
   const warnings: string[] = [];
-  const thread = openCommandThread({
+  const thread = createCommentCommandResponder({
     client,
     context,
     command,
@@ -121,7 +121,7 @@ describe('the actor of a command', () => {
     });
     if (authorization.ok) return;
     await openTestThread(context, 'rollback').thread.conclude(
-      buildRejection(authorization.problem.code, authorization.problem.text),
+      buildRejectedRunOutcome(authorization.problem.code, authorization.problem.text),
     );
     expect(listBotReplies()).toEqual([
       expect.stringContaining(
@@ -188,7 +188,9 @@ describe('the reply to a comment command', () => {
 
   test('replies to a refused command with `-1` and one short comment that gives the reason', async () => {
     const { thread } = openTestThread(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')));
-    await thread.conclude(buildRejection('command-refused', 'mona has the role `read`; it takes `write` or more.'));
+    await thread.conclude(
+      buildRejectedRunOutcome('command-refused', 'mona has the role `read`; it takes `write` or more.'),
+    );
 
     expect(listReactions()).toEqual(['-1']);
     expect(listBotReplies()).toEqual([
@@ -199,7 +201,10 @@ describe('the reply to a comment command', () => {
   test('escapes HTML, mentions, links and commands in a reply', async () => {
     const { thread } = openTestThread(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')));
     await thread.conclude(
-      buildRejection('command-refused', '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort'),
+      buildRejectedRunOutcome(
+        'command-refused',
+        '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort',
+      ),
     );
 
     const [body = ''] = listBotReplies();
@@ -215,7 +220,7 @@ describe('the reply to a comment command', () => {
       buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
     );
     thread.acknowledge();
-    await thread.conclude(buildRejection('command-refused', 'no'));
+    await thread.conclude(buildRejectedRunOutcome('command-refused', 'no'));
 
     expect(warnings).toEqual([expect.stringMatching(/comment.*pull-requests: write/)]);
     expect(sandbox.github.requests).toHaveLength(1);
@@ -226,7 +231,7 @@ describe('the reply to a comment command', () => {
       buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
     );
     sandbox.github.comments.length = 0;
-    await thread.conclude(buildRejection('command-refused', 'the comment is not there any more'));
+    await thread.conclude(buildRejectedRunOutcome('command-refused', 'the comment is not there any more'));
 
     expect(listBotReplies()).toHaveLength(1);
     expect(warnings).toEqual([]);
@@ -242,7 +247,7 @@ describe('the reply to a comment command', () => {
   ] as const)('sends no reaction or reply to %s', async (_, buildContext) => {
     const { thread } = openTestThread(buildContext(sandbox.github));
     thread.acknowledge();
-    await thread.conclude(buildRejection('untrusted-event', 'no'));
+    await thread.conclude(buildRejectedRunOutcome('untrusted-event', 'no'));
 
     expect(sandbox.github.requests).toEqual([]);
   });

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createGitHubClient } from '../../../src/github/client.ts';
-import { openCommandThread } from '../../../src/github/command-reply.ts';
+import { createCommentCommandResponder } from '../../../src/github/command-reply.ts';
 import { buildCommentMarker } from '../../../src/github/comment.ts';
 import { parseCommentEvent } from '../../../src/github/comment-event.ts';
 import type { RunContext } from '../../../src/github/context.ts';
 import { buildGitHubReporters } from '../../../src/github/reporters.ts';
 import { buildCommitStatusName } from '../../../src/github/status.ts';
-import { buildRejection } from '../../../src/model/rejection.ts';
+import { buildRejectedRunOutcome } from '../../../src/model/rejection.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { promotedRollout, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
@@ -100,7 +100,9 @@ const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) 
     end: (rollout: Rollout) => endAsSaved(withRunIdentity(rollout)),
     endAsSaved,
     reject: () =>
-      Promise.all(all.map((reporter) => reporter.conclude(buildRejection('cluster-unreachable', 'no answer'), [], []))),
+      Promise.all(
+        all.map((reporter) => reporter.conclude(buildRejectedRunOutcome('cluster-unreachable', 'no answer'), [], [])),
+      ),
   };
 };
 
@@ -316,7 +318,7 @@ describe('a named cluster', () => {
         issue_url: 'https://api.example.invalid/repos/acme/shop/issues/7',
       },
     };
-    const thread = openCommandThread({
+    const thread = createCommentCommandResponder({
       client: createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
       context: buildTestRunContext({ event: 'issue_comment', comment: parseCommentEvent(payload) }),
       command: 'abort',
@@ -324,7 +326,7 @@ describe('a named cluster', () => {
       now: () => toEpochMs('10:04:39'),
       warn: () => {},
     });
-    await thread.conclude(buildRejection('no-rollout', 'no rollout of shop/checkout is open'));
+    await thread.conclude(buildRejectedRunOutcome('no-rollout', 'no rollout of shop/checkout is open'));
 
     expect(store.comments.map(({ body }) => body)).toEqual([expect.stringContaining('was refused in us-east: no')]);
   });

@@ -5,7 +5,7 @@ import { convertRatioToErrorCounters } from '../../../src/migrate/metrics/error-
 import {
   CANARY_HASH_PLACEHOLDER,
   READS_STABLE_REASON,
-  rewriteQueryForEitherVersion,
+  rewriteQueryWithVersionPlaceholders,
   STABLE_HASH_PLACEHOLDER,
 } from '../../../src/migrate/metrics/version-selectors.ts';
 import { renderMigrationLog, renderMigrationSummary } from '../../../src/migrate/print/report.ts';
@@ -54,7 +54,7 @@ describe('parseArgoCondition', () => {
   );
 });
 
-describe('rewriteQueryForEitherVersion', () => {
+describe('rewriteQueryWithVersionPlaceholders', () => {
   const names = {
     deployment: 'web',
     services: ['web', 'web-canary'],
@@ -73,7 +73,7 @@ describe('rewriteQueryForEitherVersion', () => {
     ['traefik_x{service="web-web-canary-80@kubernetescrd"}', 'traefik_x{service="web-{{service}}-80@kubernetescrd"}'],
     ['envoy_x{backend=~"web-canary.*"}', 'envoy_x{backend=~"{{service}}.*", backend!~".*{{service}}-canary.*"}'],
   ])('rewrites the canary query %s for either version as %s', (original, query) => {
-    expect(rewriteQueryForEitherVersion(original, names)).toMatchObject({ value: { query } });
+    expect(rewriteQueryWithVersionPlaceholders(original, names)).toMatchObject({ value: { query } });
   });
 
   test.each([
@@ -84,7 +84,7 @@ describe('rewriteQueryForEitherVersion', () => {
     'x{container="web"}',
     'nginx_ingress_x{service="web-canary"}',
   ])('refuses to guess which version the query %s selects', (original) => {
-    expect(rewriteQueryForEitherVersion(original, names).ok).toBe(false);
+    expect(rewriteQueryWithVersionPlaceholders(original, names).ok).toBe(false);
   });
 
   test.each([
@@ -93,12 +93,15 @@ describe('rewriteQueryForEitherVersion', () => {
     'x{app="web"} / y{deployment="web-primary"}',
     `x{hash="${STABLE_HASH_PLACEHOLDER}"}`,
   ])('refuses to rewrite the query %s, which also reads stable', (original) =>
-    expect(rewriteQueryForEitherVersion(original, names)).toEqual({ ok: false, problem: READS_STABLE_REASON }),
+    expect(rewriteQueryWithVersionPlaceholders(original, names)).toEqual({ ok: false, problem: READS_STABLE_REASON }),
   );
 
   test('selects by workload instead of by a Service that both versions share', () => {
     expect(
-      rewriteQueryForEitherVersion('istio_x{destination_service_name="web"}', { ...names, sharesOneService: true }),
+      rewriteQueryWithVersionPlaceholders('istio_x{destination_service_name="web"}', {
+        ...names,
+        sharesOneService: true,
+      }),
     ).toMatchObject({
       value: { query: 'istio_x{destination_workload="{{deployment}}"}' },
     });

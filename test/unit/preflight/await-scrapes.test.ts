@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/findings/finding.ts';
-import { retryUntilScraped } from '../../../src/preflight/await-scrapes.ts';
+import { retryUntilNewPodsAreScraped } from '../../../src/preflight/await-scrapes.ts';
 
 const buildNoDataFinding = (passes?: 'soon' | 'perhaps'): Finding => ({
   ...createFinding('query-no-data', 'metric "x"', 'no data'),
@@ -15,7 +15,7 @@ const runRetryUntilScraped = async (getFindingsAt: (at: number) => readonly Find
   const start = 1_000_000;
   let now = start;
   const logLines: string[] = [];
-  const { findings } = await retryUntilScraped(
+  const { findings } = await retryUntilNewPodsAreScraped(
     async (at) => ({ findings: getFindingsAt(at - start) }),
     {
       clock: {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { readNamespaceWhenSettled } from '../../../src/preflight/discover-namespace.ts';
+import { readNamespaceUntilTransientErrorsClear } from '../../../src/preflight/discover-namespace.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
 import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
@@ -36,7 +36,7 @@ const measureWait = async (objects: readonly KubeObject[], laterObjects: readonl
     },
   };
   const log = ({ text }: { readonly text: string }) => logLines.push(text);
-  const discovered = await readNamespaceWhenSettled(
+  const discovered = await readNamespaceUntilTransientErrorsClear(
     { cluster, workload: deploymentWorkload, signal: createUnabortedSignal(), clock, log },
     buildCheckoutWorkloadRequest(),
   );

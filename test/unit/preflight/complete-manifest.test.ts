@@ -7,7 +7,7 @@ import {
   toCacheKey,
 } from '../../../src/kube/objects/objects.ts';
 import { checkFirstRelease } from '../../../src/preflight/first-release.ts';
-import { completeManifestByDryRun } from '../../../src/preflight/workload-request.ts';
+import { resolvePodTemplateByDryRun } from '../../../src/preflight/workload-request.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../fakes/manifest.ts';
@@ -49,13 +49,13 @@ const createDefaultingCluster = (stable: KubeObject | null) => {
   };
 };
 
-describe('completeManifestByDryRun', () => {
+describe('resolvePodTemplateByDryRun', () => {
   test("takes the manifest's pod template, with its defaults, from a dry-run patch", async () => {
     const stable = buildHealthyDeployment();
     const { cluster, filled, writes } = createDefaultingCluster(stable);
     const input = { cluster, workload: deploymentWorkload, signal: createUnabortedSignal() };
 
-    const completed = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
+    const completed = await resolvePodTemplateByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
 
     expect(completed.request.version).toMatchObject({ kind: 'manifest', template: filled });
     expect([completed.creation, completed.findings]).toEqual([null, []]);
@@ -69,7 +69,7 @@ describe('completeManifestByDryRun', () => {
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'invalid', message: 'it is invalid', causes } : undefined));
     const input = { cluster, workload: deploymentWorkload, signal: createUnabortedSignal() };
 
-    const { findings } = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
+    const { findings } = await resolvePodTemplateByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
 
     expect(findings).toEqual([
       {
@@ -88,7 +88,7 @@ describe('completeManifestByDryRun', () => {
     const input = { cluster: createFakeCluster(), workload: deploymentWorkload, signal: createUnabortedSignal() };
 
     expect(
-      await completeManifestByDryRun(
+      await resolvePodTemplateByDryRun(
         input,
         buildCheckoutWorkloadRequest(),
         buildCacheWithStable(buildHealthyDeployment()),
@@ -109,7 +109,7 @@ describe('first release of a Deployment that does not exist', () => {
       refusePods && verb === 'create' && kind === 'Pod' ? { kind: 'forbidden', message: 'exceeded quota' } : undefined,
     );
     const input = { cluster: fake, workload: deploymentWorkload, signal: createUnabortedSignal() };
-    const completed = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(null));
+    const completed = await resolvePodTemplateByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(null));
     const { creation } = completed;
     if (creation === null) throw new Error('expected a creation');
     const checkInput = {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
-import { createFencingGuard, readFencingToken } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens, readFencingToken } from '../../../src/kube/objects/fencing-tokens.ts';
 import { createObjectRef, type KubeObject, type WriteRequest } from '../../../src/kube/objects/objects.ts';
 import type { Plan } from '../../../src/model/plan.ts';
 import { planSchema } from '../../../src/model/plan.ts';
 import type { WriteIntent } from '../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
 import { buildPlannedWrites } from '../../../src/preflight/dry-run.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
@@ -28,7 +28,7 @@ import {
 import { buildPreflightInput } from './input.ts';
 
 const COPY_REF = createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, 'shop', 'checkout-canary');
-const TAKEOVER_GUARD = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+const TAKEOVER_GUARD = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
 
 const buildPlanWithCopy = (plural = COPY_REF.plural): Plan => {
   const plan = buildSplitRoutePlan();
@@ -101,7 +101,9 @@ describe('resources copied for the canary', () => {
     const runIntent = (intent: WriteIntent) =>
       executeWriteIntent(context, createInitialRollout(buildPlanWithCopy(), 0), intent, EMPTY_CACHE, options);
 
-    expect(await runIntent({ kind: 'traffic', want: toWeightOnlyTraffic(700) })).toMatchObject({ kind: 'done' });
+    expect(await runIntent({ kind: 'traffic', want: buildTrafficSplitFromWeight(700) })).toMatchObject({
+      kind: 'done',
+    });
     expect(await runIntent({ kind: 'way-back' })).toMatchObject({ kind: 'done' });
     expect(cluster.get(SPLIT_ROUTE_REF)?.['spec']).toEqual({ weight: 0 });
     expect(await runIntent({ kind: 'workload', stage: { kind: 'remove-companions' } })).toMatchObject({

@@ -5,7 +5,7 @@ import type { SupportedRouteKind, TrafficRouter } from '../../../src/ports/traff
 import type { UnsupportedRouter } from '../../../src/ports/unsupported-router.ts';
 import { chooseRoute } from '../../../src/preflight/choose-route.ts';
 import { listRoutePermissions } from '../../../src/preflight/target-permissions.ts';
-import { splitAdvice } from '../../../src/util/advice.ts';
+import { splitAdviceIntoTextAndSnippet } from '../../../src/util/advice.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import { createFakeCluster, type FakeCluster, type FakeClusterOptions } from '../../fakes/cluster.ts';
 import { createUnabortedSignal, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
@@ -142,7 +142,8 @@ const chooseRouteInCluster = (cluster: FakeCluster) =>
     createUnabortedSignal(),
   );
 
-const getAdviceSnippet = (finding: Finding | null): string => splitAdvice(finding?.advice ?? '').toPaste;
+const getAdviceSnippet = (finding: Finding | null): string =>
+  splitAdviceIntoTextAndSnippet(finding?.advice ?? '').toPaste;
 
 describe('route auto-detection', () => {
   test('finds the only route with one discovery call, and one list call per served kind', async () => {

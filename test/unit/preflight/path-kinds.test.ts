@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { CallResult } from '../../../src/ports/cluster.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import {
-  discoverPathKinds,
-  listBypassCheckPermissions,
+  discoverServedRouteKinds,
+  listPermissionsToDetectBypassingRoutes,
   withDiscoveryCache,
 } from '../../../src/preflight/path-kinds.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
@@ -25,7 +25,7 @@ const createDiscoveryCluster = (versions: Readonly<Record<string, readonly strin
 const listDiscoveredKinds = async (
   versions: Readonly<Record<string, readonly string[]>>,
 ): Promise<readonly string[]> => {
-  const paths = await discoverPathKinds(
+  const paths = await discoverServedRouteKinds(
     createDiscoveryCluster(versions).cluster,
     [routerWithUnsplittableKind],
     createUnabortedSignal(),
@@ -33,7 +33,7 @@ const listDiscoveredKinds = async (
   return paths.map(({ type, word }) => `${type.apiVersion} ${type.kind} ${word}`);
 };
 
-describe('discoverPathKinds', () => {
+describe('discoverServedRouteKinds', () => {
   test('returns the route kinds that the cluster serves, including unsplittable ones', async () => {
     expect(
       await listDiscoveredKinds({ splits: ['example.com/v1'], plains: ['example.com/v1', 'example.com/v2'] }),
@@ -48,7 +48,7 @@ describe('discoverPathKinds', () => {
 
   test('returns all route kinds if discovery is forbidden', async () => {
     const forbidden: CallResult<never> = { kind: 'forbidden', message: 'no' };
-    const paths = await discoverPathKinds(
+    const paths = await discoverServedRouteKinds(
       { ...createFakeCluster(), discover: async () => forbidden },
       [routerWithUnsplittableKind],
       createUnabortedSignal(),
@@ -63,7 +63,7 @@ describe('discoverPathKinds', () => {
       routesToService: (_object, { name }) => name === 'checkout',
       selectRoutes: () => [],
     };
-    const [path] = await discoverPathKinds(
+    const [path] = await discoverServedRouteKinds(
       createDiscoveryCluster({ splits: ['example.com/v1'] }).cluster,
       [customRouter],
       createUnabortedSignal(),
@@ -76,13 +76,13 @@ describe('discoverPathKinds', () => {
   });
 
   test('adds an optional list permission for each served route kind', async () => {
-    const paths = await discoverPathKinds(
+    const paths = await discoverServedRouteKinds(
       createDiscoveryCluster({ plains: ['example.com/v1'] }).cluster,
       [routerWithUnsplittableKind],
       createUnabortedSignal(),
     );
 
-    expect(listBypassCheckPermissions(paths)).toMatchObject([
+    expect(listPermissionsToDetectBypassingRoutes(paths)).toMatchObject([
       { group: 'example.com', resource: 'plains', verbs: [], optional: ['list'] },
     ]);
   });

@@ -4,7 +4,7 @@ import { createObjectRef } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/model/spec.ts';
 import type { Preset } from '../../../src/ports/preset.ts';
-import { explainInseparablePreset, type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
+import { explainWhyPresetMixesVersions, type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
 import { PRESETS } from '../../../src/providers/presets/index.ts';
 import { ok, problem } from '../../../src/util/units.ts';
 import { stringWithFragments } from '../providers/findings.ts';
@@ -227,7 +227,7 @@ describe('a preset that cannot separate stable from the canary', () => {
     'accepts the %s preset with `route: replicas`, because it counts by workload or pod',
     (name) => {
       const preset = PRESETS.find((candidate) => candidate.name === name) as Preset;
-      expect(explainInseparablePreset(preset, REPLICAS_TARGET)).toBeNull();
+      expect(explainWhyPresetMixesVersions(preset, REPLICAS_TARGET)).toBeNull();
     },
   );
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { withPreviewAndMirror } from '../../../src/preflight/preview.ts';
+import { applyPreviewMirrorAndStickyInputs } from '../../../src/preflight/preview.ts';
 import { routers } from '../../../src/routers/index.ts';
 import { buildRouterTarget } from '../routers/routes.ts';
 import { stringContainingInOrder } from './input.ts';
@@ -15,7 +15,7 @@ const checkPreviewOrMirror = (name: string, target: Parameters<typeof buildRoute
   const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const spec = mirror === undefined ? { preview } : { mirror };
-  return withPreviewAndMirror(
+  return applyPreviewMirrorAndStickyInputs(
     buildRouterTarget([], target),
     {
       ...spec,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Workflows } from '../../../src/ports/workflows.ts';
-import { validateCheckWorkflows } from '../../../src/preflight/workflows.ts';
+import { validateWorkflowsInChecksInput } from '../../../src/preflight/workflows.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 
 test('rejects a check workflow if GitHub is unreachable and the branch to run it on is unknown', async () => {
@@ -14,7 +14,7 @@ test('rejects a check workflow if GitHub is unreachable and the branch to run it
   };
   const spec = buildTestSpec({ workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' }] });
 
-  expect(await validateCheckWorkflows({ spec, workflows })).toMatchObject({
+  expect(await validateWorkflowsInChecksInput({ spec, workflows })).toMatchObject({
     planned: [],
     findings: [{ rule: 'workflow-ref-unknown', severity: 'error', message: expect.stringContaining('ECONNREFUSED') }],
   });

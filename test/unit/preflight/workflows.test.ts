@@ -5,7 +5,7 @@ import type { WorkflowFile } from '../../../src/model/checks.ts';
 import type { Spec } from '../../../src/model/spec.ts';
 import type { WorkflowLookupResult, Workflows } from '../../../src/ports/workflows.ts';
 import type { PreflightResult } from '../../../src/preflight/preflight.ts';
-import { validateCheckWorkflows, withWorkflowChecks } from '../../../src/preflight/workflows.ts';
+import { validateWorkflowsInChecksInput, withWorkflowChecks } from '../../../src/preflight/workflows.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 
 const SMOKE_WORKFLOW = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
@@ -36,7 +36,7 @@ const buildSmokeTestSpec = (command: Spec['command'] = 'run'): Spec =>
 
 describe('planning a check workflow', () => {
   test('plans a check workflow with the branch that it runs on', async () => {
-    const result = await validateCheckWorkflows({
+    const result = await validateWorkflowsInChecksInput({
       spec: buildSmokeTestSpec(),
       workflows: createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('weight'))),
     });
@@ -50,7 +50,7 @@ describe('planning a check workflow', () => {
       why: 'GitHub was not reached (ECONNREFUSED)',
       ref: 'main',
     });
-    const result = await validateCheckWorkflows({ spec: buildSmokeTestSpec(), workflows: unreachableGitHub });
+    const result = await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec(), workflows: unreachableGitHub });
 
     expect(result.planned).toHaveLength(1);
     expect(result.findings).toMatchObject([
@@ -62,14 +62,14 @@ describe('planning a check workflow', () => {
     const workflows = createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('browser')), {
       needsRunName: true,
     });
-    const { findings } = await validateCheckWorkflows({ spec: buildSmokeTestSpec('plan'), workflows });
+    const { findings } = await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec('plan'), workflows });
 
     expect(findings).toMatchObject([{ rule: 'workflow-no-inputs' }, { rule: 'workflow-run-name' }]);
     expect(findings.map(({ advice }) => advice)).toEqual([
       expect.stringContaining('rollout, namespace, deployment, service, weight, preview'),
       expect.stringContaining('`run-name`'),
     ]);
-    expect((await validateCheckWorkflows({ spec: buildSmokeTestSpec(), workflows })).findings).toEqual([]);
+    expect((await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec(), workflows })).findings).toEqual([]);
   });
 });
 
@@ -98,7 +98,7 @@ describe('an unusable check workflow', () => {
   ];
 
   test.each(refusals)('rejects a release with %s, and gives advice', async (rule, workflows, expectedText) => {
-    const { findings } = await validateCheckWorkflows({
+    const { findings } = await validateWorkflowsInChecksInput({
       spec: buildSmokeTestSpec(),
       ...(workflows === null ? {} : { workflows }),
     });
@@ -110,7 +110,7 @@ describe('an unusable check workflow', () => {
   test.each(refusals)(
     'skips the check workflow with a warning in a rollback, instead of rejecting with %s',
     async (_rule, workflows) => {
-      const result = await validateCheckWorkflows({
+      const result = await validateWorkflowsInChecksInput({
         spec: buildSmokeTestSpec('rollback'),
         ...(workflows === null ? {} : { workflows }),
       });

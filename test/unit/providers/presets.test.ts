@@ -3,7 +3,7 @@ import { findPromqlProblems, hasPerVersionPlaceholder } from '../../../src/confi
 import { findPlaceholders } from '../../../src/model/placeholders.ts';
 import type { PresetSelectors } from '../../../src/ports/preset.ts';
 import { compileSelector } from '../../../src/promql/selectors.ts';
-import { predictFutureMatch } from '../../../src/promql/statuses.ts';
+import { predictWhetherMatcherWillMatch } from '../../../src/promql/statuses.ts';
 import { PRESET_NAMES, PRESETS } from '../../../src/providers/presets/index.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
 import {
@@ -107,7 +107,7 @@ describe('built-in presets', () => {
     expect(failureOnlyMatchers).toHaveLength(1);
     expect(
       failureOnlyMatchers.map(
-        (matcher) => predictFutureMatch(matcher, [HEALTHY_LABEL_VALUES[matcher.label] ?? '200']).kind,
+        (matcher) => predictWhetherMatcherWillMatch(matcher, [HEALTHY_LABEL_VALUES[matcher.label] ?? '200']).kind,
       ),
     ).toEqual(['will']);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createConfigFinding, getInputPosition } from '../../../src/findings/position.ts';
-import { buildInvalidConfigRejection, buildRejection } from '../../../src/model/rejection.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../../../src/findings/position.ts';
+import { buildInvalidConfigRejection, buildRejectedRunOutcome } from '../../../src/model/rejection.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { formatOtherClusterWarning, type OtherClusterReport } from '../../../src/report/other-cluster.ts';
@@ -18,12 +18,12 @@ const formatStatusInCluster = (reportSubject: ReportSubject | undefined): string
 describe('the cluster name in reports', () => {
   test('names the cluster in the commit status of a run that started no rollout', () => {
     const subject = { namespace: 'shop', deployment: 'checkout', images: [] };
-    const issue = createConfigFinding('invalid-steps', getInputPosition('weights'), 'no');
+    const issue = createConfigFinding('invalid-steps', buildWholeInputPosition('weights'), 'no');
 
     expect(
       [
         formatStatusInCluster(buildInvalidConfigRejection([issue])),
-        formatStatusInCluster(buildRejection('cluster-unreachable', 'no answer', subject)),
+        formatStatusInCluster(buildRejectedRunOutcome('cluster-unreachable', 'no answer', subject)),
         formatStatusInCluster({
           kind: 'unchanged',
           reason: { code: 'already-running', text: 'it runs', metric: null },

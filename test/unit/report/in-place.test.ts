@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
@@ -19,8 +19,8 @@ import {
 const plan = buildTestPlan({ promoteAt: 'last-step' });
 const halfTraffic = {
   ...promotedRollout.traffic,
-  wanted: toWeightOnlyTraffic(5_000),
-  verified: toWeightOnlyTraffic(5_000),
+  wanted: buildTrafficSplitFromWeight(5_000),
+  verified: buildTrafficSplitFromWeight(5_000),
 };
 
 /** A rollout that halted because stable could not be updated. Stable's old pods and the canary both serve traffic. */
@@ -28,7 +28,7 @@ const haltedInPlace = buildHaltedRollout('promote-failed', 'waited 5m for stable
   plan,
   traffic: halfTraffic,
   observation: buildTestObservation({
-    traffic: toWeightOnlyTraffic(5_000),
+    traffic: buildTrafficSplitFromWeight(5_000),
     restored: false,
     stable: { ...updatedStableStatus, template: 'new', rolledOut: false, ready: 9 },
     canary: readyCanaryStatus,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createConfigFinding, getInputPosition } from '../../../src/findings/position.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../../../src/findings/position.ts';
 import type { JournalEntry } from '../../../src/model/journal.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
@@ -55,7 +55,7 @@ describe('size limits of reports', () => {
   });
 
   test('truncates thousands of config errors and findings', () => {
-    const issue = createConfigFinding('invalid-steps', getInputPosition('weights'), 'x'.repeat(300));
+    const issue = createConfigFinding('invalid-steps', buildWholeInputPosition('weights'), 'x'.repeat(300));
     const finding = {
       rule: 'rbac-missing',
       severity: 'error',

@@ -1,6 +1,6 @@
 import type { Plan } from '../../../src/model/plan.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { promotedRollout, type ReportFixture, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import {
   buildStepRecord,
@@ -202,9 +202,9 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
       text: 'errors: too many; then: waited 2m for the router to confirm 0%',
       metric: 'errors',
     },
-    traffic: { ...rolledBackRollout.traffic, verified: toWeightOnlyTraffic(2000), wayBackDoneAt: null },
+    traffic: { ...rolledBackRollout.traffic, verified: buildTrafficSplitFromWeight(2000), wayBackDoneAt: null },
     observation: buildTestObservation({
-      traffic: toWeightOnlyTraffic(2000),
+      traffic: buildTrafficSplitFromWeight(2000),
       restored: false,
       stable: oldStableStatus,
       canary: readyCanaryStatus,
@@ -316,7 +316,11 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
       paused: null,
       undoes: true,
       reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
-      traffic: { ...promotedRollout.traffic, wanted: toWeightOnlyTraffic(0), verified: toWeightOnlyTraffic(0) },
+      traffic: {
+        ...promotedRollout.traffic,
+        wanted: buildTrafficSplitFromWeight(0),
+        verified: buildTrafficSplitFromWeight(0),
+      },
       asked: [buildRecordedCommand('10:19:50', { name: 'abort' })],
       finishedAt: toEpochMs('10:20:31'),
     }),

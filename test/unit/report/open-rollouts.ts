@@ -4,7 +4,7 @@ import type { Plan, PlannedStep } from '../../../src/model/plan.ts';
 import type { ReasonCode } from '../../../src/model/reason.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { RolloutPolicy } from '../../../src/model/spec.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import {
   buildStepRecord,
@@ -78,9 +78,13 @@ export const rolloutPausedAtPromotion = buildTestRollout({
   stage: { ...promotedRollout.stage, name: 'commit' },
   paused: { by: 'until: promotion', since: toEpochMs('10:07:31') },
   reason: { code: 'paused', text: 'stable is to be updated by the deploy step that follows', metric: null },
-  traffic: { ...promotedRollout.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
+  traffic: {
+    ...promotedRollout.traffic,
+    wanted: buildTrafficSplitFromWeight(10_000),
+    verified: buildTrafficSplitFromWeight(10_000),
+  },
   observation: buildTestObservation({
-    traffic: toWeightOnlyTraffic(10_000),
+    traffic: buildTrafficSplitFromWeight(10_000),
     restored: false,
     stable: oldStableStatus,
     canary: readyCanaryStatus,
@@ -101,7 +105,12 @@ export const buildHaltedRollout = (code: ReasonCode, text: string, changes: Part
 });
 
 export const buildAllOnCanaryObservation = (stable: typeof updatedStableStatus): Rollout['observation'] =>
-  buildTestObservation({ traffic: toWeightOnlyTraffic(10_000), restored: false, stable, canary: readyCanaryStatus });
+  buildTestObservation({
+    traffic: buildTrafficSplitFromWeight(10_000),
+    restored: false,
+    stable,
+    canary: readyCanaryStatus,
+  });
 
 export const buildOpenRolloutEntry = (
   deployment: string,

@@ -1,4 +1,4 @@
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import type { ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import { buildPlanWithPolicy, toRunningReportFixture } from './open-rollouts.ts';
@@ -10,7 +10,7 @@ const previewWorkload = {
   relabel: { app: 'preview-checkout' },
 };
 const previewStep = { asked: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, approval: true };
-const previewTraffic = { ...toWeightOnlyTraffic(0), cohort };
+const previewTraffic = { ...buildTrafficSplitFromWeight(0), cohort };
 
 /** A rollout that waits at weight 0, so that testers can try the preview before any user gets the new version. */
 const rolloutAwaitingPreviewApproval = buildTestRollout({

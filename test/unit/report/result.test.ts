@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { RunOutcome } from '../../../src/model/outcome.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { formatJournalEntryLines } from '../../../src/report/console.ts';
 import {
   buildActionOutputs,
@@ -68,8 +68,8 @@ describe('getFinalWeightPercent', () => {
   test('returns the last confirmed weight for a rollout that halted before stable changed', () => {
     const traffic = {
       ...buildTestRollout().traffic,
-      wanted: toWeightOnlyTraffic(1250),
-      verified: toWeightOnlyTraffic(1250),
+      wanted: buildTrafficSplitFromWeight(1250),
+      verified: buildTrafficSplitFromWeight(1250),
     };
 
     expect(getFinalWeightPercent(toFinishedOutcome(buildTestRollout({ phase: 'halted', traffic })))).toBe(12.5);

@@ -3,7 +3,7 @@ import {
   countVersionRequests,
   type PollCounts,
   recordObservedContainerInstances,
-  sumReadings,
+  sumScrapedRequestsAndFailures,
 } from '../../../src/analysis/counting.ts';
 import { createMetricState } from '../../../src/analysis/metric-state.ts';
 import type { MetricState, VersionStatus } from '../../../src/model/rollout.ts';
@@ -87,4 +87,6 @@ export const buildStateWithInstances = (
 
 /** Sums the analysed readings of a poll for each stream. Returns [] if the poll had no new scrape. */
 export const sumAnalysedReadings = (counted: PollCounts | undefined) =>
-  (counted?.readings[0]?.failures ?? []).map((_, stream) => sumReadings(counted?.analysed ?? [], stream));
+  (counted?.readings[0]?.failures ?? []).map((_, stream) =>
+    sumScrapedRequestsAndFailures(counted?.analysed ?? [], stream),
+  );

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { createJournal, type JournalEntry } from '../../../src/model/journal.ts';
+import { createBoundedRolloutLog, type JournalEntry } from '../../../src/model/journal.ts';
 
 const buildEntry = (at: number, text = String(at)): JournalEntry => ({ at, group: `g${at}`, level: 'info', text });
 const LIMITS = { first: 2, last: 3 };
 
 const listTextsAfterAdding = (count: number): readonly string[] => {
-  const journal = createJournal(LIMITS);
+  const journal = createBoundedRolloutLog(LIMITS);
   for (let at = 0; at < count; at += 1) journal.add(buildEntry(at));
   return journal.entries().map(({ text }) => text);
 };
@@ -29,14 +29,14 @@ describe('the event log of a run', () => {
   });
 
   test('gives the omission notice the time and group of the last omitted entry', () => {
-    const journal = createJournal(LIMITS);
+    const journal = createBoundedRolloutLog(LIMITS);
     for (let at = 0; at < 7; at += 1) journal.add(buildEntry(at));
 
     expect(journal.entries()[2]).toMatchObject({ at: 3, group: 'g3', level: 'info' });
   });
 
   test('limits both the number of log entries and the length of each', () => {
-    const journal = createJournal();
+    const journal = createBoundedRolloutLog();
     for (let at = 0; at < 10_000; at += 1) journal.add(buildEntry(at, 'x'.repeat(30_000)));
 
     expect(journal.entries()).toHaveLength(2_001);
@@ -44,7 +44,7 @@ describe('the event log of a run', () => {
   });
 
   test('returns a snapshot of the entries that does not grow afterwards', () => {
-    const journal = createJournal(LIMITS);
+    const journal = createBoundedRolloutLog(LIMITS);
     journal.add(buildEntry(0));
     const before = journal.entries();
     journal.add(buildEntry(1));

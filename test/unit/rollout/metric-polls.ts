@@ -1,7 +1,7 @@
 import type { Plan } from '../../../src/model/plan.ts';
 import type { MetricState, Rollout } from '../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../src/model/sample.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Ms, VersionRole } from '../../../src/util/units.ts';
@@ -12,7 +12,7 @@ export const ROLLOUT_START: Ms = 1_000_000;
 /** An observation without route or pod data. Tests add the fields that they need. */
 export const EMPTY_OBSERVATION: NonNullable<Rollout['observation']> = {
   at: ROLLOUT_START,
-  asked: toWeightOnlyTraffic(500),
+  asked: buildTrafficSplitFromWeight(500),
   traffic: null,
   trafficProblem: null,
   changedBy: null,
@@ -35,7 +35,7 @@ export const buildRolloutAtFirstWeight = (change: Partial<Plan> = {}): Rollout =
     phase: 'progressing',
     step: 0,
     stage: { ...rollout.stage, name: 'bake', verifiedAt: ROLLOUT_START },
-    traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(500) },
+    traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(500) },
   };
 };
 
@@ -134,5 +134,5 @@ export const withTrafficReturningToStable = (rollout: Rollout, canaryWeight: num
   phase: 'promoting',
   committedAt: ROLLOUT_START,
   stage: { ...rollout.stage, name: canaryWeight === 0 ? 'return-all' : 'return-some' },
-  traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(canaryWeight) },
+  traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(canaryWeight) },
 });

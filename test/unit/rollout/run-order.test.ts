@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { readRunAttempt } from '../../../src/github/context.ts';
-import { classifyRunOrder, isCommandForAnotherRollout, isLaterAttemptOfStep } from '../../../src/model/run-order.ts';
+import { readWorkflowRunAttempt } from '../../../src/github/context.ts';
+import {
+  classifyWorkflowRunOrder,
+  isCommandForAnotherRollout,
+  isLaterAttemptOfStep,
+} from '../../../src/model/run-order.ts';
 
 const WORKFLOW = 'acme/shop/.github/workflows/release.yml';
 
@@ -14,7 +18,7 @@ const buildRunAttempt = (
   step: 'release',
 });
 
-describe('classifyRunOrder', () => {
+describe('classifyWorkflowRunOrder', () => {
   test.each([
     ['a newer push', buildRunAttempt(44), 'in-order'],
     ['another job of the same run', buildRunAttempt(43), 'in-order'],
@@ -25,11 +29,11 @@ describe('classifyRunOrder', () => {
     ['a run of another workflow', buildRunAttempt(1, 'push main', { workflow: 'acme/shop/hotfix.yml' }), 'in-order'],
     ['a runner without run numbers', {}, 'in-order'],
   ])('classifies the order of %s relative to the release of run 43', (_name, runAttempt, expectedOrder) => {
-    expect(classifyRunOrder(runAttempt, buildRunAttempt(43))).toBe(expectedOrder);
+    expect(classifyWorkflowRunOrder(runAttempt, buildRunAttempt(43))).toBe(expectedOrder);
   });
 
   test('treats a run as in order if an earlier version of the action saved the previous run', () => {
-    expect(classifyRunOrder(buildRunAttempt(42), {})).toBe('in-order');
+    expect(classifyWorkflowRunOrder(buildRunAttempt(42), {})).toBe('in-order');
   });
 });
 
@@ -84,7 +88,7 @@ describe('isCommandForAnotherRollout', () => {
   });
 });
 
-describe('readRunAttempt', () => {
+describe('readWorkflowRunAttempt', () => {
   const ENVIRONMENT = {
     GITHUB_REPOSITORY: 'acme/shop',
     GITHUB_WORKFLOW_REF: `${WORKFLOW}@refs/heads/main`,
@@ -96,13 +100,15 @@ describe('readRunAttempt', () => {
   };
 
   test('distinguishes a re-run of a step from another job of the same run', () => {
-    const first = readRunAttempt(ENVIRONMENT, {});
+    const first = readWorkflowRunAttempt(ENVIRONMENT, {});
 
     expect(first.order).toEqual(buildRunAttempt(43).order);
-    expect(isLaterAttemptOfStep(readRunAttempt({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2' }, {}), first)).toBe(true);
+    expect(isLaterAttemptOfStep(readWorkflowRunAttempt({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2' }, {}), first)).toBe(
+      true,
+    );
     expect(
       isLaterAttemptOfStep(
-        readRunAttempt({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2', GITHUB_JOB: 'finish' }, {}),
+        readWorkflowRunAttempt({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2', GITHUB_JOB: 'finish' }, {}),
         first,
       ),
     ).toBe(false);
@@ -112,16 +118,18 @@ describe('readRunAttempt', () => {
     const upstream = { path: '.github/workflows/release.yml', run_number: 42, event: 'push', head_branch: 'main' };
     const environment = { ...ENVIRONMENT, GITHUB_EVENT_NAME: 'workflow_run', GITHUB_RUN_NUMBER: '900' };
 
-    expect(classifyRunOrder(readRunAttempt(environment, { workflow_run: upstream }), buildRunAttempt(43))).toBe('late');
     expect(
-      classifyRunOrder(
-        readRunAttempt(environment, { workflow_run: { ...upstream, run_attempt: 2 } }),
+      classifyWorkflowRunOrder(readWorkflowRunAttempt(environment, { workflow_run: upstream }), buildRunAttempt(43)),
+    ).toBe('late');
+    expect(
+      classifyWorkflowRunOrder(
+        readWorkflowRunAttempt(environment, { workflow_run: { ...upstream, run_attempt: 2 } }),
         buildRunAttempt(43),
       ),
     ).toBe('deliberate');
   });
 
   test('returns no run order without a run number', () => {
-    expect(readRunAttempt({}, null)).toEqual({});
+    expect(readWorkflowRunAttempt({}, null)).toEqual({});
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, getSnapshotObject, withUpdatedObject } from '../../conformance/world.ts';
@@ -16,7 +16,7 @@ import { buildIngressPath, buildIngressRef, buildIngressWithRules, withIngressAn
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildIngressRef()], { router: 'alb' });
-const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = createRouterDriver({ router: albRouter, target, written: [buildIngressRef()] } as never, guard);
 const readActionText = (snapshot: ClusterSnapshot): string | undefined =>
   getSnapshotObject(snapshot, buildIngressRef()).metadata.annotations?.[ALB_ACTION_ANNOTATION];
@@ -220,7 +220,9 @@ describe('ALB settings that apply only while an action has one target group', ()
       ...buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION), {}, buildAuthAnnotations()),
     ]).set(toCacheKey(buildIngressRef()), getSnapshotObject(world, buildIngressRef()));
 
-    expect(albRouter.planTraffic(driver.read(changed), target, toWeightOnlyTraffic(0), guard, original)).toMatchObject({
+    expect(
+      albRouter.planTraffic(driver.read(changed), target, buildTrafficSplitFromWeight(0), guard, original),
+    ).toMatchObject({
       ok: false,
       problem: expect.stringMatching(/Ingress shop\/checkout: a second target group would change the authentication/),
     });

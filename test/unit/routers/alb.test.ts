@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
@@ -26,7 +26,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildIngressRef()], { router: 'alb' });
-const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = createRouterDriver({ router: albRouter, target, written: [buildIngressRef()] } as never, guard);
 
 const readActionText = (snapshot: ClusterSnapshot): string | undefined =>

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
@@ -13,7 +13,7 @@ import { buildRouterTarget } from './routes.ts';
 
 // Tests the routers that keep weights in an annotation, whose text the API server does not validate.
 
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const FENCING_TOKENS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
 const target = buildRouterTarget([buildIngressRef()]);
 
@@ -52,12 +52,14 @@ const runRouterMethods = (router: TrafficRouter, object: KubeObject, saved?: Jso
     router.check(cache, target, original),
     router.selectRoutes([object], { namespace: 'shop', name: 'checkout' }),
     router.readTraffic(cache, target, original),
-    [0, 500, 10_000].map((weight) => router.planTraffic(cache, target, toWeightOnlyTraffic(weight), guard, original)),
+    [0, 500, 10_000].map((weight) =>
+      router.planTraffic(cache, target, buildTrafficSplitFromWeight(weight), guard, original),
+    ),
     router.planRollback(cache, target, guard, original),
     router.planDeferredRollback(cache, target, guard),
     router.restore(cache, target, original, guard),
     router.listUnreadableRoutes?.(cache, target),
-    router.verify(cache, target, toWeightOnlyTraffic(500), original),
+    router.verify(cache, target, buildTrafficSplitFromWeight(500), original),
     router.listWrittenFields(cache, target),
   ]);
 };
@@ -77,7 +79,8 @@ describe('malformed weight annotations of ALB and Skipper', () => {
 
       expect(router.check(cache, target)).toMatchObject([{ severity: 'error', code: 'route-unsupported' }]);
       expect(
-        router.planTraffic(cache, target, toWeightOnlyTraffic(500), guard, router.recordOriginal(cache, target)).ok,
+        router.planTraffic(cache, target, buildTrafficSplitFromWeight(500), guard, router.recordOriginal(cache, target))
+          .ok,
       ).toBe(false);
       expect(router.planRollback(cache, target, guard, {})).toEqual([]);
     }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { apisixRouter } from '../../../src/routers/apisix.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
@@ -16,7 +16,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'apisix' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: apisixRouter, target, written: [ref] }, guard);
 const buildUpstreamRef = (name: string): ObjectRef => ({
   ...ref,
@@ -43,7 +43,7 @@ describe("weight verification by the ApisixRoute's status", () => {
     apisixRouter.verify(
       driver.read(mapSnapshotObjects(shifted, (object) => ({ ...object, status: { conditions } }))),
       target,
-      toWeightOnlyTraffic(1000),
+      buildTrafficSplitFromWeight(1000),
       original,
     );
 

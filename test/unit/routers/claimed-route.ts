@@ -1,7 +1,7 @@
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import {
   applyRequestsOrThrow,
@@ -24,7 +24,7 @@ import {
 
 export const checkoutRouteRef = buildHttpRouteRef();
 export const gatewayTarget = buildRouterTarget([checkoutRouteRef]);
-export const gatewayGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+export const gatewayGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 export const withRouteFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot =>
   mapGatewayRoutes(snapshot, (route) => ({
     ...route,
@@ -47,7 +47,7 @@ export const planGatewayWeight = (
   gatewayApiRouter.planTraffic(
     readGatewayCache(snapshot),
     gatewayTarget,
-    toWeightOnlyTraffic(weight),
+    buildTrafficSplitFromWeight(weight),
     gatewayGuard,
     original,
   );

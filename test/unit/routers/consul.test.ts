@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { consulRouter } from '../../../src/routers/consul.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { readSnapshotIntoCache } from '../../conformance/world.ts';
@@ -67,7 +67,7 @@ describe("weight verification by Consul's Synced condition", () => {
     return consulRouter.verify(
       readSnapshotIntoCache(snapshot, consulRouter.listReads(target)),
       target,
-      toWeightOnlyTraffic(0),
+      buildTrafficSplitFromWeight(0),
     );
   };
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { contourRouter } from '../../../src/routers/contour.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
 import { createRouterDriver } from '../../conformance/router-fixture.ts';
@@ -17,7 +17,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'contour' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: contourRouter, target, written: [ref] }, guard);
 
 const buildSnapshot = (spec: object): ClusterSnapshot =>
@@ -119,7 +119,7 @@ describe("weight verification by the HTTPProxy's status", () => {
   const { world, original } = driver.start(buildSnapshot({ routes: [{ services: [buildServiceEntry('checkout')] }] }));
   const shifted = driver.set(world, 1000, original);
   const verify = (observed: ClusterSnapshot) =>
-    contourRouter.verify(driver.read(observed), target, toWeightOnlyTraffic(1000), original);
+    contourRouter.verify(driver.read(observed), target, buildTrafficSplitFromWeight(1000), original);
   const missingServiceCondition = {
     status: 'False',
     errors: [{ reason: 'ServiceUnresolvedReference', message: 'no Service' }],

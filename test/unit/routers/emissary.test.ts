@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import type { Json } from '../../../src/util/units.ts';
@@ -9,7 +9,7 @@ import { buildMapping, buildMappingRef, buildMappingsSnapshot } from './mappings
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildMappingRef()], { router: 'emissary' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const canaryMappingRef = buildMappingRef('checkout-canary');
 const driver = createRouterDriver(
   { router: emissaryRouter, target, written: [canaryMappingRef], kept: target.routes } as never,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { createObjectRef, type ObjectRef } from '../../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { apisixRouter } from '../../../src/routers/apisix.ts';
@@ -144,7 +144,7 @@ type Edit = typeof editsArbitrary extends fc.Arbitrary<(infer One)[]> ? One : ne
 describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the rollout', (format) => {
   const { router, ref, rules, entries, match, name, absent } = format;
   const target = buildRouterTarget([ref], { router: router.name });
-  const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+  const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
   const driver = createRouterDriver({ router, target, written: [ref] }, guard);
   const buildSpec = (lists: readonly (readonly UnknownRecord[])[]): UnknownRecord => ({
     [rules]: lists.map((list, index) => ({ ...match(index), [entries]: list })),

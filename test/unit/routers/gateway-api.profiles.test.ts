@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { PRESET_NAMES } from '../../../src/providers/presets/index.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import {
@@ -107,7 +107,7 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
     gatewayApiRouter.verify(
       readGatewayCache(mapGatewayRoutes(written, edit)),
       target,
-      toWeightOnlyTraffic(500),
+      buildTrafficSplitFromWeight(500),
       original,
     );
   const applied = Object.fromEntries(profile.applied.map((type) => [type, 'True']));
@@ -168,7 +168,7 @@ describe('limits of individual Gateway API implementations', () => {
       gatewayApiRouter.planTraffic(
         readGatewayCache(snapshot),
         target,
-        toWeightOnlyTraffic(weight),
+        buildTrafficSplitFromWeight(weight),
         gatewayGuard,
         original,
       );

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {
@@ -29,7 +29,7 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
     gatewayApiRouter.verify(
       readGatewayCache(mapGatewayRoutes(written, edit)),
       gatewayTarget,
-      toWeightOnlyTraffic(1000),
+      buildTrafficSplitFromWeight(1000),
       original,
     );
   type Parent = { parentRef: object; controllerName: string; conditions: Record<string, unknown>[] };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { glooRouter } from '../../../src/routers/gloo/gloo.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
@@ -30,7 +30,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([glooRouteTableRef], { router: 'gloo' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, glooRouteTableRef);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
@@ -49,7 +49,13 @@ const setWeight = (
   weight: number,
   original = glooRouter.recordOriginal(readCache(snapshot), target),
 ): ClusterSnapshot => {
-  const result = glooRouter.planTraffic(readCache(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
+  const result = glooRouter.planTraffic(
+    readCache(snapshot),
+    target,
+    buildTrafficSplitFromWeight(weight),
+    guard,
+    original,
+  );
   if (!result.ok) throw new Error(result.problem);
   return applyRequestsOrThrow(snapshot, result.value);
 };
@@ -94,7 +100,7 @@ describe('a Gloo route with a single destination', () => {
   test('replaces `single` with `multi` in one patch, so the route always has a destination', () => {
     const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
 
-    const result = glooRouter.planTraffic(readCache(world), target, toWeightOnlyTraffic(0), guard, original);
+    const result = glooRouter.planTraffic(readCache(world), target, buildTrafficSplitFromWeight(0), guard, original);
 
     expect(result.ok && result.value).toHaveLength(1);
     expect(getRouteAction(setWeight(world, 0, original))).toEqual({
@@ -242,7 +248,7 @@ describe("weight verification by Gloo's status", () => {
     return glooRouter.verify(
       readCache(new Map(written).set(toCacheKey(glooRouteTableRef), object)),
       target,
-      toWeightOnlyTraffic(1000),
+      buildTrafficSplitFromWeight(1000),
       original,
     );
   };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
@@ -23,7 +23,7 @@ const ref: ObjectRef = {
 const target = buildRouterTarget([ref], { router: 'traefik' });
 const driver = createRouterDriver(
   { router: traefikRouter, target, written: [ref] },
-  createFencingGuard('shop', 'checkout', 'token-1', 'r-1'),
+  createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1'),
 );
 
 const buildSpec = (...lists: readonly (readonly unknown[])[]) => ({

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { CopiedResource, Target } from '../../../src/model/plan.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {
@@ -27,7 +27,7 @@ import {
 
 const ref = buildVirtualServiceRef();
 const target = buildIstioTarget([ref]);
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
@@ -46,7 +46,7 @@ const planRequests = (
   const planned = istioRouter.planTraffic(
     readCache(snapshot),
     rolloutTarget,
-    toWeightOnlyTraffic(weight),
+    buildTrafficSplitFromWeight(weight),
     guard,
     original,
   );
@@ -252,7 +252,7 @@ describe("subsets of stable's host", () => {
       snapshot = setWeight(snapshot, weight, original);
       expect(istioRouter.readTraffic(readCache(snapshot), target, original)).toEqual({
         ok: true,
-        value: toWeightOnlyTraffic(weight),
+        value: buildTrafficSplitFromWeight(weight),
       });
       expect(findV2Destination(snapshot)).toEqual(v2(0));
     }

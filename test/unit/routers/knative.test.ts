@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectCache, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { knativeRouter } from '../../../src/routers/knative.ts';
 import { applyRequestsOrThrow, createClusterSnapshot, getSnapshotObject } from '../../conformance/world.ts';
 import {
@@ -19,7 +19,7 @@ import {
   withReconciledKnativeStatus,
 } from './knative-services.ts';
 
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const FENCING_TOKENS = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
 const TOKENS_AFTER_PROMOTION = { [guard.holder.key]: 'token-1' };
 
@@ -112,7 +112,7 @@ describe('traffic of a Knative Service', () => {
 
     expect(knativeRouter.readTraffic(toCache(object), knativeTarget, original)).toEqual({
       ok: true,
-      value: toWeightOnlyTraffic(10_000),
+      value: buildTrafficSplitFromWeight(10_000),
     });
     const snapshot = applyRequestsOrThrow(
       createClusterSnapshot([{ ref: knativeServiceRef, object }]),
@@ -146,7 +146,7 @@ describe('traffic of a Knative Service', () => {
     const planned = knativeRouter.planTraffic(
       toCache(object),
       knativeTarget,
-      toWeightOnlyTraffic(10_000),
+      buildTrafficSplitFromWeight(10_000),
       guard,
       original,
     );
@@ -174,7 +174,7 @@ describe('traffic of a Knative Service', () => {
       problem: expect.stringMatching(/another revision has 10%/),
     });
     expect(
-      knativeRouter.planTraffic(toCache(object), knativeTarget, toWeightOnlyTraffic(500), guard, original),
+      knativeRouter.planTraffic(toCache(object), knativeTarget, buildTrafficSplitFromWeight(500), guard, original),
     ).toMatchObject({
       ok: false,
     });
@@ -190,7 +190,7 @@ describe('traffic of a Knative Service', () => {
       },
     );
 
-    expect(knativeRouter.verify(toCache(object), knativeTarget, toWeightOnlyTraffic(500), original)).toEqual({
+    expect(knativeRouter.verify(toCache(object), knativeTarget, buildTrafficSplitFromWeight(500), original)).toEqual({
       kind: 'pending',
       waitingFor: 'Knative to apply Service shop/checkout (IngressNotConfigured: Ingress has not yet been reconciled.)',
     });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { kumaRouter } from '../../../src/routers/kuma.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {
@@ -27,7 +27,7 @@ import { buildRouterTarget } from './routes.ts';
 
 const ref = buildKumaRouteRef();
 const target = buildRouterTarget([ref], { router: 'kuma' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
@@ -38,7 +38,7 @@ const setWeight = (snapshot: ClusterSnapshot, weight: number): ClusterSnapshot =
   const result = kumaRouter.planTraffic(
     readCache(snapshot),
     target,
-    toWeightOnlyTraffic(weight),
+    buildTrafficSplitFromWeight(weight),
     guard,
     kumaRouter.recordOriginal(readCache(snapshot), target),
   );
@@ -164,7 +164,7 @@ test("reports that a MeshTCPRoute's open connections stay on their current versi
 test('waits a settle time of 15s, because Kuma does not confirm that its proxies have a weight', () => {
   const written = setWeight(withFencingTokens(buildKumaSnapshot(stableOnlyDestinations)), 1000);
 
-  expect(kumaRouter.verify(readCache(written), target, toWeightOnlyTraffic(1000))).toEqual({
+  expect(kumaRouter.verify(readCache(written), target, buildTrafficSplitFromWeight(1000))).toEqual({
     kind: 'reached',
     rung: 'V0',
   });

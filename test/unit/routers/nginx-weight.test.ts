@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
 import { createRouterDriver } from '../../conformance/router-fixture.ts';
@@ -21,7 +21,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const canaryIngressRef = buildNginxIngressRef('checkout-canary');
 const driver = createRouterDriver(
   { router: nginxRouter, target, written: [canaryIngressRef], kept: target.routes } as never,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
@@ -22,7 +22,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const canaryIngressRef = buildNginxIngressRef('checkout-canary');
 const stableRules = [buildNginxRule('shop.example', buildNginxPath('checkout'))];
 const buildStableIngress = (

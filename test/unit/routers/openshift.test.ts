@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { openshiftRouter } from '../../../src/routers/openshift.ts';
 import { asRecord } from '../../../src/util/shape.ts';
@@ -23,7 +23,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'openshift' });
-const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = createRouterDriver({ router: openshiftRouter, target, written: [ref] } as never, guard);
 
 const buildBackend = (name: string, weight = 100) => ({ kind: 'Service', name, weight });

@@ -1,4 +1,4 @@
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { Cohort } from '../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
@@ -42,7 +42,7 @@ export interface PreviewSetup {
 
 const createPreviewHarness = ({ router, object, ref, cohort, others }: PreviewSetup) => {
   const target = buildRouterTarget([ref], { router: router.name, preview: { cohort, own: PREVIEW_WORKLOAD } });
-  const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+  const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
   const driver = createRouterDriver({ router, target, written: [ref] }, guard);
   const snapshot: ClusterSnapshot = new Map([...(others ?? []), ...createClusterSnapshot([{ ref, object }])]);
   return { target, guard, driver, world: snapshot };

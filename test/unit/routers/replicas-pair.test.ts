@@ -6,7 +6,7 @@ import {
   type KubeObject,
   SERVICE,
 } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { replicasRouter } from '../../../src/routers/replicas.ts';
 import { createClusterSnapshot, readSnapshotIntoCache } from '../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';
@@ -49,7 +49,7 @@ const verifyWeight = (weight: number, count: number, pods: readonly string[]) =>
   return replicasRouter.verify(
     readSnapshotIntoCache(snapshot, replicasRouter.listReads(target)),
     target,
-    toWeightOnlyTraffic(weight),
+    buildTrafficSplitFromWeight(weight),
     {
       stableReplicas: 2,
     },

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -9,19 +9,19 @@ import {
   SERVICE,
 } from '../../../src/kube/objects/objects.ts';
 import {
-  computePodShare,
+  computeCanaryShareOfPods,
   countCanaryPodsForWeight,
-  findCoarseFirstWeightProblem,
+  explainTooFewPodsForFirstWeight,
   toReplicaSteps,
 } from '../../../src/model/pod-share.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { replicasRouter } from '../../../src/routers/replicas.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { createClusterSnapshot, listPatchOperations, readSnapshotIntoCache } from '../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([], { router: 'replicas', canaryService: null });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const buildDeployment = (name: string, count: number, status: object = {}, generation = 1): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
@@ -74,10 +74,10 @@ describe("the canary's share of pods", () => {
   test('converts a pod share back to a pod count that has the same share', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 500 }), fc.integer({ min: 1, max: 500 }), (canary, stable) => {
-        const share = computePodShare(canary, stable);
+        const share = computeCanaryShareOfPods(canary, stable);
         const pods = countCanaryPodsForWeight(share, stable) ?? 0;
 
-        expect(computePodShare(pods, stable)).toBe(share);
+        expect(computeCanaryShareOfPods(pods, stable)).toBe(share);
         expect(pods).toBeLessThanOrEqual(canary);
       }),
       { seed: 7, numRuns: 2000 },
@@ -113,20 +113,20 @@ describe('rollout steps as replica counts', () => {
   });
 
   test('reports the stable pods needed if one canary pod gets over twice the first weight', () => {
-    expect(findCoarseFirstWeightProblem(500, 4)).toBe(
+    expect(explainTooFewPodsForFirstWeight(500, 4)).toBe(
       'The first weight is 5%, but one canary pod next to 4 stable pods gets 20%. That weight needs at least 9 stable pods',
     );
-    expect(findCoarseFirstWeightProblem(500, 8)).not.toBeNull();
-    expect(findCoarseFirstWeightProblem(500, 9)).toBeNull();
+    expect(explainTooFewPodsForFirstWeight(500, 8)).not.toBeNull();
+    expect(explainTooFewPodsForFirstWeight(500, 9)).toBeNull();
   });
 
   test('suggests the smallest number of stable pods that makes the first weight acceptable', () => {
     for (let first = 10; first <= 5000; first += 10) {
-      const problem = findCoarseFirstWeightProblem(first, 1);
+      const problem = explainTooFewPodsForFirstWeight(first, 1);
       if (problem === null) continue;
       const needed = Number(/at least (\d+) stable/.exec(problem)?.[1]);
-      expect(findCoarseFirstWeightProblem(first, needed)).toBeNull();
-      expect(findCoarseFirstWeightProblem(first, needed - 1)).not.toBeNull();
+      expect(explainTooFewPodsForFirstWeight(first, needed)).toBeNull();
+      expect(explainTooFewPodsForFirstWeight(first, needed - 1)).not.toBeNull();
     }
   });
 });
@@ -136,7 +136,7 @@ describe('the replicas router', () => {
     const plan = replicasRouter.planTraffic(
       buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 0)),
       target,
-      toWeightOnlyTraffic(2000),
+      buildTrafficSplitFromWeight(2000),
       guard,
       original,
     );
@@ -159,7 +159,7 @@ describe('the replicas router', () => {
       const plan = replicasRouter.planTraffic(
         buildCache(buildDeployment('checkout', stable), buildDeployment('checkout-canary', 0)),
         target,
-        toWeightOnlyTraffic(5000),
+        buildTrafficSplitFromWeight(5000),
         guard,
         original,
       );
@@ -176,13 +176,13 @@ describe('the replicas router', () => {
         fc.integer({ min: 0, max: 60 }),
         fc.integer({ min: 1, max: 60 }),
         (start, addedPods, pods) => {
-          const share = computePodShare(pods, start);
+          const share = computeCanaryShareOfPods(pods, start);
           const stable = buildDeployment('checkout', start + addedPods);
           const canary = buildDeployment('checkout-canary', countCanaryPodsForWeight(share, start + addedPods) ?? 0);
 
           const current = replicasRouter.readTraffic(buildCache(stable, canary), target, { stableReplicas: start });
 
-          expect(current).toEqual({ ok: true, value: toWeightOnlyTraffic(share) });
+          expect(current).toEqual({ ok: true, value: buildTrafficSplitFromWeight(share) });
         },
       ),
       { seed: 7, numRuns: 500 },
@@ -196,7 +196,7 @@ describe('the replicas router', () => {
       original,
     );
 
-    expect(current).toEqual({ ok: true, value: toWeightOnlyTraffic(5000) });
+    expect(current).toEqual({ ok: true, value: buildTrafficSplitFromWeight(5000) });
   });
 
   test('reads a missing canary Deployment as weight 0, and cannot give it traffic', () => {
@@ -204,19 +204,21 @@ describe('the replicas router', () => {
 
     expect(replicasRouter.readTraffic(cacheWithoutCanary, target, original)).toEqual({
       ok: true,
-      value: toWeightOnlyTraffic(0),
+      value: buildTrafficSplitFromWeight(0),
     });
-    expect(replicasRouter.planTraffic(cacheWithoutCanary, target, toWeightOnlyTraffic(0), guard, original)).toEqual({
+    expect(
+      replicasRouter.planTraffic(cacheWithoutCanary, target, buildTrafficSplitFromWeight(0), guard, original),
+    ).toEqual({
       ok: true,
       value: [],
     });
     expect(
-      replicasRouter.planTraffic(cacheWithoutCanary, target, toWeightOnlyTraffic(2000), guard, original),
+      replicasRouter.planTraffic(cacheWithoutCanary, target, buildTrafficSplitFromWeight(2000), guard, original),
     ).toMatchObject({
       ok: false,
       problem: expect.stringContaining('does not exist'),
     });
-    expect(replicasRouter.verify(cacheWithoutCanary, target, toWeightOnlyTraffic(0), original)).toEqual({
+    expect(replicasRouter.verify(cacheWithoutCanary, target, buildTrafficSplitFromWeight(0), original)).toEqual({
       kind: 'reached',
       rung: 'V2',
     });
@@ -247,7 +249,7 @@ describe('the replicas router', () => {
       replicasRouter.verify(
         buildCache(buildDeployment('checkout', 4), canary, slices),
         target,
-        toWeightOnlyTraffic(2000),
+        buildTrafficSplitFromWeight(2000),
         original,
       ),
     ).toEqual({
@@ -262,7 +264,7 @@ describe('the replicas router', () => {
       lists: new Map(),
     };
 
-    expect(replicasRouter.verify(cacheWithoutSlices, target, toWeightOnlyTraffic(2000), original)).toEqual({
+    expect(replicasRouter.verify(cacheWithoutSlices, target, buildTrafficSplitFromWeight(2000), original)).toEqual({
       kind: 'reached',
       rung: 'V1',
     });
@@ -278,7 +280,7 @@ describe('the replicas router', () => {
       replicasRouter.verify(
         buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 1), dualStackSlices),
         target,
-        toWeightOnlyTraffic(2000),
+        buildTrafficSplitFromWeight(2000),
         original,
       ),
     ).toEqual({ kind: 'reached', rung: 'V2' });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import {
   createObjectRef,
   ENDPOINT_SLICE,
@@ -9,7 +9,7 @@ import {
   toCacheKey,
 } from '../../../src/kube/objects/objects.ts';
 import { asStringMap, type Labels } from '../../../src/kube/objects/selecting.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { selectorRouter } from '../../../src/routers/selector.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import { defineRouterConformanceTests } from '../../conformance/router.ts';
@@ -151,7 +151,7 @@ defineRouterConformanceTests(
 
 describe('a selector switch', () => {
   const { target } = fixture;
-  const guard = createFencingGuard('shop', 'checkout', 'token-1', target.rolloutId);
+  const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', target.rolloutId);
   const driver = createRouterDriver(fixture, guard);
   const { world, original } = driver.start(fixture.world);
   const editService = (snapshot: ClusterSnapshot, change: (object: KubeObject) => KubeObject): ClusterSnapshot =>
@@ -159,14 +159,15 @@ describe('a selector switch', () => {
   const narrowed = editService(world, (object) => withSelector(object, { ...STABLE_SELECTOR, zone: 'a' }));
 
   test('a selector switch rejects any weight between 0 and 100%', () => {
-    expect(selectorRouter.planTraffic(driver.read(world), target, toWeightOnlyTraffic(5_000), guard, original).ok).toBe(
-      false,
-    );
+    expect(
+      selectorRouter.planTraffic(driver.read(world), target, buildTrafficSplitFromWeight(5_000), guard, original).ok,
+    ).toBe(false);
   });
 
   test('does not switch a Service whose selector was edited externally', () => {
     expect(
-      selectorRouter.planTraffic(driver.read(narrowed), target, toWeightOnlyTraffic(10_000), guard, original).ok,
+      selectorRouter.planTraffic(driver.read(narrowed), target, buildTrafficSplitFromWeight(10_000), guard, original)
+        .ok,
     ).toBe(false);
     expect(driver.planned(world, 10_000, original).map((request) => tryApplyRequest(narrowed, request))).toEqual([
       null,

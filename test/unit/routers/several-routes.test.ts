@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { formatObjectRef, type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import {
   applyRequestsOrThrow,
@@ -44,7 +44,7 @@ const planRequests = (snapshot: ClusterSnapshot, weight: number) => {
   const planned = gatewayApiRouter.planTraffic(
     readCache(snapshot),
     target,
-    toWeightOnlyTraffic(weight),
+    buildTrafficSplitFromWeight(weight),
     gatewayGuard,
     original,
   );
@@ -70,7 +70,9 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
 
   test('confirms a weight only when every route has it and is accepted by its gateway', () => {
     const allAccepted = mapGatewayRoutes(atHalfWeight, (route) => withAcceptedParents(route));
-    expect(gatewayApiRouter.verify(readCache(allAccepted), target, toWeightOnlyTraffic(5_000), original)).toEqual({
+    expect(
+      gatewayApiRouter.verify(readCache(allAccepted), target, buildTrafficSplitFromWeight(5_000), original),
+    ).toEqual({
       kind: 'reached',
       rung: 'V1',
     });
@@ -80,9 +82,9 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
     if (partlyPatched === null) throw new Error('the first route cannot be written');
 
     expect(gatewayApiRouter.readTraffic(readCache(partlyPatched), target, original).ok).toBe(false);
-    expect(gatewayApiRouter.verify(readCache(partlyPatched), target, toWeightOnlyTraffic(8_000), original).kind).toBe(
-      'pending',
-    );
+    expect(
+      gatewayApiRouter.verify(readCache(partlyPatched), target, buildTrafficSplitFromWeight(8_000), original).kind,
+    ).toBe('pending');
     // Only the other two routes still need a patch.
     expect(planRequests(partlyPatched, 8_000).map(({ ref }) => formatObjectRef(ref))).toEqual(
       [adminRef, grpcRef].map(formatObjectRef),
@@ -94,7 +96,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
       withAcceptedParents(route, route.metadata.name === 'admin' ? { Accepted: 'False' } : {}),
     );
 
-    expect(gatewayApiRouter.verify(readCache(refused), target, toWeightOnlyTraffic(5_000), original).kind).toBe(
+    expect(gatewayApiRouter.verify(readCache(refused), target, buildTrafficSplitFromWeight(5_000), original).kind).toBe(
       'refused',
     );
   });
@@ -107,7 +109,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
           : editOtherRoute(route),
       );
     const verify = (snapshot: ClusterSnapshot) =>
-      gatewayApiRouter.verify(readCache(snapshot), target, toWeightOnlyTraffic(5_000), original);
+      gatewayApiRouter.verify(readCache(snapshot), target, buildTrafficSplitFromWeight(5_000), original);
 
     expect(verify(withUnresolvedFirstRoute((route) => withAcceptedParents(route)))).toMatchObject({
       kind: 'pending',
@@ -137,7 +139,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
     const planned = gatewayApiRouter.planTraffic(
       readCache(withoutAdminRoute),
       target,
-      toWeightOnlyTraffic(8_000),
+      buildTrafficSplitFromWeight(8_000),
       gatewayGuard,
       original,
     );

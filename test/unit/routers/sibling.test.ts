@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
@@ -31,7 +31,7 @@ import { buildRouterTarget } from './routes.ts';
 
 // Tests the logic shared by the routers that create a second route object for the canary.
 
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 
 const leafArbitrary = fc.oneof(
   fc.constantFrom('checkout', 'checkout:80', 'checkout-canary', '/', 'nginx', 'true', ''),
@@ -104,11 +104,12 @@ describe.each([
           router.selectRoutes([buildObject(ref, stableSpec)], { namespace: 'shop', name: 'checkout' });
           router.recordOriginal(cache, target);
           router.readTraffic(cache, target, saved);
-          for (const weight of [0, 5000]) router.planTraffic(cache, target, toWeightOnlyTraffic(weight), guard, saved);
+          for (const weight of [0, 5000])
+            router.planTraffic(cache, target, buildTrafficSplitFromWeight(weight), guard, saved);
           router.planRollback(cache, target, guard, saved);
           router.planDeferredRollback(cache, target, guard);
           router.restore(cache, target, saved, guard);
-          router.verify(cache, target, toWeightOnlyTraffic(0), saved);
+          router.verify(cache, target, buildTrafficSplitFromWeight(0), saved);
         },
       ),
       { seed: 20_261_122, numRuns: 300 },
@@ -204,12 +205,12 @@ describe('a canary route that was reassigned to another controller', () => {
       const cache = driver.read(withOtherController);
 
       expect(driver.share(withOtherController, original)).toContain(`spec.${field} is "other", but `);
-      expect(router.verify(cache, target, toWeightOnlyTraffic(500), original)).toMatchObject({
+      expect(router.verify(cache, target, buildTrafficSplitFromWeight(500), original)).toMatchObject({
         kind: 'refused',
         code: 'route-changed',
         reason: expect.stringContaining('A different controller may serve it'),
       });
-      expect(router.planTraffic(cache, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
+      expect(router.planTraffic(cache, target, buildTrafficSplitFromWeight(2000), guard, original)).toMatchObject({
         ok: false,
       });
       for (const request of driver.planned(shifted, 2000, original))

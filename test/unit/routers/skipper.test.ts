@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
@@ -42,7 +42,7 @@ const countTrafficPredicates = <Entry>(entries: readonly Entry[], getWeight: (en
 
 const createSkipperDriver = (ref: ObjectRef) => {
   const target = buildRouterTarget([ref], { router: 'skipper' });
-  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ router: skipperRouter, target, written: [ref] } as never, guard);
   const errors = (snapshot: ClusterSnapshot): readonly string[] =>
     skipperRouter

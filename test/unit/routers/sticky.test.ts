@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/model/plan.ts';
 import { buildStickyCookie } from '../../../src/model/sticky.ts';
-import { type Traffic, toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight, type Traffic } from '../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
@@ -27,7 +27,7 @@ import {
 } from './routes.ts';
 import { buildIstioDestination, buildIstioVirtualService, buildVirtualServiceRef } from './virtual-services.ts';
 
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const buildSetCookieValue = (version: string): string =>
   `${TEST_STICKY_COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
 const buildCookiePattern = (value: string): string => `^(.*; *)?${TEST_STICKY_COOKIE.name}=${value}(;.*)?$`;
@@ -114,7 +114,7 @@ describe('sticky sessions on an HTTPRoute', () => {
   test('sets no sticky cookie at weight 0, which would keep all users on stable', () => {
     const { at, spec } = startOnHttpRoute([{ backendRefs: [stable] }]);
 
-    expect(JSON.stringify(spec(at(toWeightOnlyTraffic(0))))).not.toContain('Set-Cookie');
+    expect(JSON.stringify(spec(at(buildTrafficSplitFromWeight(0))))).not.toContain('Set-Cookie');
   });
 
   test('sets the cookie again in the cookie-matching rules only on Traefik', () => {
@@ -246,8 +246,8 @@ describe('sticky sessions on a VirtualService', () => {
   test('puts the preview rule before the cookie rules, so that testers always reach the preview', () => {
     const { at, spec, restore, back } = startOnVirtualService({ http }, { preview: PREVIEW });
     const snapshot = at(
-      toWeightOnlyTraffic(0),
-      { ...toWeightOnlyTraffic(0), cohort: HEADER_COHORT },
+      buildTrafficSplitFromWeight(0),
+      { ...buildTrafficSplitFromWeight(0), cohort: HEADER_COHORT },
       { ...buildStickyTraffic(500), cohort: HEADER_COHORT },
     );
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
@@ -23,7 +23,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'traefik' });
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: traefikRouter, target, written: [ref] }, guard);
 
 const buildSnapshot = (services: readonly unknown[], weighted: object = {}): ClusterSnapshot =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import { applyRequestsOrThrow, type ClusterSnapshot } from '../../conformance/world.ts';
 import {
@@ -33,7 +33,7 @@ describe('two ports of stable with different weights', () => {
 
     expect(gatewayApiRouter.readTraffic(readGatewayCache(swapped), gatewayTarget, original)).toEqual({
       ok: true,
-      value: toWeightOnlyTraffic(1000),
+      value: buildTrafficSplitFromWeight(1000),
     });
     expect(planGatewayRequests(swapped, 1000, original)).toEqual([]);
     expect(restoreBackends(swapped)).toEqual([buildBackendRef(81, 3), buildBackendRef(80, 1)]);

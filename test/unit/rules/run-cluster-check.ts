@@ -10,7 +10,7 @@ import {
 import type { Plan, Target } from '../../../src/model/plan.ts';
 import type { Spec } from '../../../src/model/spec.ts';
 import type { ClusterCheck } from '../../../src/ports/rule.ts';
-import { selectServedPathKinds } from '../../../src/preflight/path-kinds.ts';
+import { selectServedRouteKinds } from '../../../src/preflight/path-kinds.ts';
 import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { routers } from '../../../src/routers/index.ts';
 import { type CheckContext, collectFindings, type ReportFinding } from '../../../src/rules/define-rule.ts';
@@ -100,7 +100,7 @@ export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = 
     target,
     plan,
     fields: {},
-    paths: selectServedPathKinds(routers, null),
+    paths: selectServedRouteKinds(routers, null),
   };
   const refs = [
     ...check.listReads(context, cacheWithSamplePod),

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { listConfigNames, withReferencesToConfigCopies } from '../../../src/kube/objects/config-names.ts';
+import {
+  listReferencedConfigMapsAndSecrets,
+  withReferencesToConfigCopies,
+} from '../../../src/kube/objects/config-names.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { LAST_APPLIED_ANNOTATION, withLastAppliedAnnotation } from '../../../src/whole-release/objects/apply.ts';
 import { parseKubeObjects } from '../../../src/whole-release/objects/documents.ts';
@@ -109,7 +112,7 @@ test('rewrites every reference to a copied ConfigMap or Secret, and nothing else
     { kind: 'Secret', name: 'app', copy: 'secret' },
   ] as const;
   expect(withReferencesToConfigCopies(buildPodSpec('app', 'app'), copies)).toEqual(buildPodSpec('map', 'secret'));
-  expect(listConfigNames(buildPodSpec('app', 'app'))).toHaveLength(6);
+  expect(listReferencedConfigMapsAndSecrets(buildPodSpec('app', 'app'))).toHaveLength(6);
 });
 
 describe('manifests', () => {

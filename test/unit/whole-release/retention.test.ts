@@ -2,8 +2,11 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { simulateKubectlApply } from '../../../src/whole-release/objects/apply.ts';
-import { readPreviousVersion, withPreviousVersionAnnotation } from '../../../src/whole-release/objects/previous.ts';
-import { selectObjectsToRetain } from '../../../src/whole-release/objects/retention.ts';
+import {
+  readPreviousObjectFromAnnotation,
+  withPreviousVersionAnnotation,
+} from '../../../src/whole-release/objects/previous.ts';
+import { selectObjectsToKeepOnHelmRollback } from '../../../src/whole-release/objects/retention.ts';
 
 const buildObject = (apiVersion: string, kind: string, name: string, fields = {}): KubeObject => ({
   apiVersion,
@@ -50,7 +53,7 @@ test('a Helm rollback retains exactly the objects that may hold data, and those 
         ? [...STATEFUL_OBJECTS, ...NEEDED_BY_DATABASE]
         : STATEFUL_OBJECTS;
 
-      expect(selectObjectsToRetain(objects)).toEqual(
+      expect(selectObjectsToKeepOnHelmRollback(objects)).toEqual(
         objects.filter((candidate) => expectedRetained.includes(candidate)),
       );
     }),
@@ -72,13 +75,18 @@ test("reads an object's previous version only with the right digest and key, and
       },
     );
 
-  expect(readPreviousVersion(buildWithPreviousVersion('ConfigMap'), { digest: 'first', key })).toEqual(
+  expect(readPreviousObjectFromAnnotation(buildWithPreviousVersion('ConfigMap'), { digest: 'first', key })).toEqual(
     buildConfigObject('old'),
   );
-  expect(readPreviousVersion(buildWithPreviousVersion('ConfigMap'), { digest: 'second', key })).toBeNull();
-  expect(readPreviousVersion(buildWithPreviousVersion('ConfigMap'), { digest: 'first', key: null })).toBeNull();
+  expect(readPreviousObjectFromAnnotation(buildWithPreviousVersion('ConfigMap'), { digest: 'second', key })).toBeNull();
   expect(
-    readPreviousVersion(buildWithPreviousVersion('ConfigMap'), { digest: 'first', key: new Uint8Array(32) }),
+    readPreviousObjectFromAnnotation(buildWithPreviousVersion('ConfigMap'), { digest: 'first', key: null }),
   ).toBeNull();
-  expect(readPreviousVersion(buildWithPreviousVersion('Secret'), { digest: 'first', key })).toBeNull();
+  expect(
+    readPreviousObjectFromAnnotation(buildWithPreviousVersion('ConfigMap'), {
+      digest: 'first',
+      key: new Uint8Array(32),
+    }),
+  ).toBeNull();
+  expect(readPreviousObjectFromAnnotation(buildWithPreviousVersion('Secret'), { digest: 'first', key })).toBeNull();
 });

@@ -10,7 +10,7 @@ import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
 import { asCount, asString, type UnknownRecord } from '../../../util/shape.ts';
 import { getControllerUid } from '../../../workloads/deployment/read/discovery.ts';
 import { asRecordArray, toSanitizedLine } from '../../../workloads/deployment/read/shape.ts';
-import { createReason, getStringAtPointer, sanitizeControllerMessage } from '../shared.ts';
+import { createOutcomeReason, getStringAtPointer, sanitizeControllerMessage } from '../shared.ts';
 import { POD_TEMPLATE_HASH_LABEL } from './replica-sets.ts';
 
 export const getAnalysisRunListRef = ({ ref, object }: ControllerSnapshot): ListRef =>
@@ -40,7 +40,7 @@ const parseMeasurementValue = (value: unknown): number | null => {
   return Number.isFinite(number) ? number : null;
 };
 
-const toControllerCheck = (run: KubeObject, result: UnknownRecord): ControllerCheck => {
+const summariseAnalysisRunMetric = (run: KubeObject, result: UnknownRecord): ControllerCheck => {
   const spec = asRecordArray(getValueAtPointer(run, '/spec/metrics')).find(({ name }) => name === result['name']) ?? {};
   const value = parseMeasurementValue(asRecordArray(result['measurements']).at(-1)?.['value']);
   const parts: string[] = [];
@@ -62,12 +62,14 @@ const toControllerCheck = (run: KubeObject, result: UnknownRecord): ControllerCh
 };
 
 /** Returns each metric's result from the newest AnalysisRun that has it. */
-export const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
+export const listLatestAnalysisRunResults = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
   const checks = getCachedList(snapshot.cache, getAnalysisRunListRef(snapshot))
     .filter((run) => getControllerUid(run) === snapshot.object.metadata.uid)
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
     .flatMap((run) =>
-      asRecordArray(getValueAtPointer(run, '/status/metricResults')).map((result) => toControllerCheck(run, result)),
+      asRecordArray(getValueAtPointer(run, '/status/metricResults')).map((result) =>
+        summariseAnalysisRunMetric(run, result),
+      ),
     );
   return [...new Map(checks.map((check) => [check.name, check])).values()];
 };
@@ -79,15 +81,15 @@ export const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly Co
 export const explainRolloutAbort = (snapshot: ControllerSnapshot, title: string): Reason => {
   const message = asString(findStatusCondition(snapshot.object['status'], 'Progressing')?.['message']) ?? '';
   const cause = sanitizeControllerMessage(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
-  const failedCheck = listAnalysisRunChecks(snapshot).find(({ verdict }) => verdict === 'failed');
+  const failedCheck = listLatestAnalysisRunResults(snapshot).find(({ verdict }) => verdict === 'failed');
   if (cause === '') {
-    if (failedCheck === undefined) return createReason('aborted-by-user', `Aborted by a user in ${title}`);
+    if (failedCheck === undefined) return createOutcomeReason('aborted-by-user', `Aborted by a user in ${title}`);
     const text = `${title} reports that ${failedCheck.name} failed (${failedCheck.explanation})`;
-    return createReason('metric-failed', text, failedCheck.name);
+    return createOutcomeReason('metric-failed', text, failedCheck.name);
   }
   const [metricMessage, metric = null] = /Metric "(.+?)" assessed Failed.*/.exec(cause) ?? [];
-  if (metricMessage !== undefined) return createReason('metric-failed', `${title}: ${metricMessage}`, metric);
-  return createReason(
+  if (metricMessage !== undefined) return createOutcomeReason('metric-failed', `${title}: ${metricMessage}`, metric);
+  return createOutcomeReason(
     cause.includes('timed out progressing') ? 'canary-not-ready' : 'engine-failed',
     `${title}: ${cause}`,
   );

@@ -14,15 +14,15 @@ import type { ControllerSnapshot, ControllerVersion, ExternalController } from '
 import { asRecord, asString } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { parseDeployment, toSanitizedLine } from '../../../workloads/deployment/read/shape.ts';
-import { buildSpecFlagPatch, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
+import { buildBooleanSpecFieldPatch, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
 import { getAnalysisRunListRef } from './analysis-runs.ts';
 import {
+  buildArgoReplicaSetListRequests,
   chooseRevisionAnnotation,
   findReplicaSetByHash,
   getArgoPodTemplateRef,
   getCurrentPodHash,
   isWithinRollbackWindow,
-  listArgoReplicaSetReads,
 } from './replica-sets.ts';
 import { type ArgoVariant, findInvalidSpecMessage, isWaitingForApproval, readArgoReleaseStatus } from './status.ts';
 import {
@@ -55,7 +55,7 @@ const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalC
   const { object } = snapshot;
   if (!isWaitingForApproval(object)) {
     if (!isTrueAtPointer(object, '/spec/paused')) return problem('the release is not paused');
-    return ok(buildSpecFlagPatch(snapshot, 'paused', false));
+    return ok(buildBooleanSpecFieldPatch(snapshot, 'paused', false));
   }
   const operations = [buildRemoveOperation('/status/pauseConditions')];
   const isInconclusive =
@@ -65,7 +65,10 @@ const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalC
       buildAddOperation('/status/controllerPause', false),
       buildAddOperation('/status/currentStepIndex', getCurrentStepIndex(object) + 1),
     );
-  return ok([buildRolloutStatusPatch(snapshot, ...operations), ...buildSpecFlagPatch(snapshot, 'paused', false)]);
+  return ok([
+    buildRolloutStatusPatch(snapshot, ...operations),
+    ...buildBooleanSpecFieldPatch(snapshot, 'paused', false),
+  ]);
 };
 
 const createCommandRequestBuilder =
@@ -84,12 +87,12 @@ const createCommandRequestBuilder =
       return problem(
         `${variant.title} is already promoting it and cannot be stopped. When it has finished, release the previous image`,
       );
-    if (command === 'pause') return ok(buildSpecFlagPatch(snapshot, 'paused', true));
+    if (command === 'pause') return ok(buildBooleanSpecFieldPatch(snapshot, 'paused', true));
     const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
     const requests: WriteRequest[] = [];
     if (!isTrueAtPointer(object, field))
       requests.push(buildRolloutStatusPatch(snapshot, buildAddOperation(field, true)));
-    requests.push(...buildSpecFlagPatch(snapshot, 'paused', false));
+    requests.push(...buildBooleanSpecFieldPatch(snapshot, 'paused', false));
     return ok(requests);
   };
 
@@ -159,7 +162,7 @@ const getStableAndCanaryServices = (rollout: KubeObject): readonly string[] => {
   return getStringAtPointer(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
 };
 
-const buildControllerVersion = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerVersion => ({
+const buildArgoVersionFromPodHash = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerVersion => ({
   owner: findReplicaSetByHash(snapshot, hash),
   deployment: snapshot.ref.name,
   service: service || null,
@@ -219,18 +222,18 @@ export const createArgoRolloutsController = (variant: ArgoVariant): ExternalCont
   startsWhilePromoting: true,
   owns: () => true,
   getTemplateOwner: getArgoPodTemplateRef,
-  listReads: listArgoReplicaSetReads,
+  listReads: buildArgoReplicaSetListRequests,
   listOptionalReads: (snapshot) => [getAnalysisRunListRef(snapshot)],
   checkCanStart: createRolloutReadinessCheck(variant),
   listSteps: ({ object }) => buildArgoSteps(object),
   paceMs: () => 5_000,
   readVersions: (snapshot) => ({
-    stable: buildControllerVersion(
+    stable: buildArgoVersionFromPodHash(
       snapshot,
       variant.stableHash(snapshot.object),
       getStableAndCanaryServices(snapshot.object)[0],
     ),
-    canary: buildControllerVersion(
+    canary: buildArgoVersionFromPodHash(
       snapshot,
       getCurrentPodHash(snapshot.object),
       getStableAndCanaryServices(snapshot.object)[1],
@@ -246,7 +249,7 @@ export const createArgoRolloutsController = (variant: ArgoVariant): ExternalCont
     chooseRevisionAnnotation(snapshot, variant.stableHash(snapshot.object), images, id),
   read: (snapshot, revision) => readArgoReleaseStatus(snapshot, revision, variant),
   planCommand: createCommandRequestBuilder(variant),
-  undo: (snapshot, command) => (command === 'pause' ? buildSpecFlagPatch(snapshot, 'paused', false) : []),
+  undo: (snapshot, command) => (command === 'pause' ? buildBooleanSpecFieldPatch(snapshot, 'paused', false) : []),
 });
 
 export const argoRolloutsController: ExternalController = createArgoRolloutsController({

@@ -7,7 +7,7 @@ import type { KubeObject, WriteRequest } from '../../../kube/objects/objects.ts'
 import type { ExternalController } from '../../../ports/external-controller.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { parseDeployment } from '../../../workloads/deployment/read/shape.ts';
-import { buildSpecFlagPatch, getCountAtPointer, getStringAtPointer } from '../shared.ts';
+import { buildBooleanSpecFieldPatch, getCountAtPointer, getStringAtPointer } from '../shared.ts';
 import { buildRolloutStatusPatch, createArgoRolloutsController } from './argo.ts';
 import { getCurrentPodHash } from './replica-sets.ts';
 import { listPauseReasons } from './status.ts';
@@ -30,7 +30,7 @@ const getStablePodHash = (rollout: KubeObject): string => {
  * Returns true if a Devtron Rollout has finished rolling out its pods. This is read from the replica counts, because
  * the fork has no `status.phase`. Remaining old pods are ignored for blue-green, which keeps them for a while.
  */
-const isRolloutSettled = (rollout: KubeObject): boolean => {
+const hasDevtronRolloutUpdatedAllPods = (rollout: KubeObject): boolean => {
   const updatedReplicas = getCountAtPointer(rollout, '/status/updatedReplicas');
   const hasOldPods =
     !usesBlueGreenStrategy(rollout) && getCountAtPointer(rollout, '/status/replicas') > updatedReplicas;
@@ -44,7 +44,7 @@ const isRolloutSettled = (rollout: KubeObject): boolean => {
 const baseController = createArgoRolloutsController({
   title: DEVTRON_TITLE,
   stableHash: getStablePodHash,
-  isSettled: isRolloutSettled,
+  isSettled: hasDevtronRolloutUpdatedAllPods,
 });
 
 /** Devtron's Rollout CRD has no status subresource, so status patches go to the object itself. */
@@ -64,7 +64,7 @@ const buildDevtronCommandRequests: ExternalController['planCommand'] = (snapshot
   if (listPauseReasons(object).length > 0) operations.push(buildRemoveOperation('/status/pauseConditions'));
   return ok([
     withoutStatusSubresource(buildRolloutStatusPatch(snapshot, ...operations)),
-    ...buildSpecFlagPatch(snapshot, 'paused', false),
+    ...buildBooleanSpecFieldPatch(snapshot, 'paused', false),
   ]);
 };
 

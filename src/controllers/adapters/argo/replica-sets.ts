@@ -19,7 +19,7 @@ import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
 import { isRecord } from '../../../util/shape.ts';
 import { getControllerUid } from '../../../workloads/deployment/read/discovery.ts';
 import { toLabelSelectorQuery } from '../../../workloads/deployment/read/selectors.ts';
-import { getCountAtPointer, getRevisionAnnotation, getStringAtPointer, hasRevisionTemplate } from '../shared.ts';
+import { getCountAtPointer, getRevisionAnnotation, getStringAtPointer, podTemplateMatchesRevision } from '../shared.ts';
 
 export const POD_TEMPLATE_HASH_LABEL = 'rollouts-pod-template-hash';
 
@@ -34,7 +34,7 @@ export const getArgoPodTemplateRef = ({ ref, object }: ControllerSnapshot): Obje
  * Returns the list request for an Argo Rollout's ReplicaSets. A Rollout with `workloadRef` may take its selector from
  * the referenced Deployment. In that case there is no request until the Deployment has been read.
  */
-export const listArgoReplicaSetReads = (snapshot: ControllerSnapshot): readonly ListRef[] => {
+export const buildArgoReplicaSetListRequests = (snapshot: ControllerSnapshot): readonly ListRef[] => {
   const selector =
     getValueAtPointer(snapshot.object, '/spec/selector') ??
     getValueAtPointer(getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
@@ -48,7 +48,7 @@ const getCreationTime = (replicaSet: KubeObject | null): number =>
   Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
 
 const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
-  listArgoReplicaSetReads(snapshot)
+  buildArgoReplicaSetListRequests(snapshot)
     .flatMap((list) => getCachedList(snapshot.cache, list))
     .filter((replicaSet) => getControllerUid(replicaSet) === snapshot.object.metadata.uid);
 
@@ -97,11 +97,11 @@ export const chooseRevisionAnnotation = (
     .filter((replicaSet) =>
       replicaSets.some((later) => getRevisionAnnotation(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)),
     )
-    .filter((replicaSet) => hasRevisionTemplate(replicaSet, { images, mark: null }))
+    .filter((replicaSet) => podTemplateMatchesRevision(replicaSet, { images, mark: null }))
     .filter(
       (replicaSet) =>
         !liveObjects.some((liveObject) =>
-          hasRevisionTemplate(liveObject, { images, mark: getRevisionAnnotation(replicaSet) }),
+          podTemplateMatchesRevision(liveObject, { images, mark: getRevisionAnnotation(replicaSet) }),
         ),
     )
     .sort((a, b) => getCreationTime(b) - getCreationTime(a));

@@ -13,14 +13,14 @@ import { ALL_TRAFFIC, type BasisPoints } from '../../../util/units.ts';
 import { asRecordArray, parseDeployment } from '../../../workloads/deployment/read/shape.ts';
 import {
   buildSupersededStatus,
-  createReason,
+  createOutcomeReason,
   getCountAtPointer,
   getStringAtPointer,
-  hasRevisionTemplate,
   isTrueAtPointer,
+  podTemplateMatchesRevision,
   sanitizeControllerMessage,
 } from '../shared.ts';
-import { explainRolloutAbort, listAnalysisRunChecks } from './analysis-runs.ts';
+import { explainRolloutAbort, listLatestAnalysisRunResults } from './analysis-runs.ts';
 import {
   findReplicaSetByHash,
   getArgoPodTemplateRef,
@@ -112,7 +112,7 @@ const findProgressDeadlineFailure = (rollout: KubeObject, title: string): Reason
   const { reason, message } = findStatusCondition(rollout['status'], 'Progressing') ?? {};
   const isDeadlineExceeded = reason === 'ProgressDeadlineExceeded' && listPauseReasons(rollout).length === 0;
   return isDeadlineExceeded
-    ? createReason('canary-not-ready', `${title}: ${sanitizeControllerMessage(asString(message) ?? '')}`)
+    ? createOutcomeReason('canary-not-ready', `${title}: ${sanitizeControllerMessage(asString(message) ?? '')}`)
     : null;
 };
 
@@ -177,7 +177,7 @@ const isObservedGenerationStale = (snapshot: ControllerSnapshot): boolean => {
   );
 };
 
-const readStatusIgnoringPause = (
+const readArgoStatusIgnoringSpecPaused = (
   snapshot: ControllerSnapshot,
   revision: FollowedRevision,
   variant: ArgoVariant,
@@ -189,8 +189,8 @@ const readStatusIgnoringPause = (
   // The Rollout's pod template no longer matches this release. The release counts as promoted only if the stable
   // ReplicaSet matches it and has changed since it began. A match alone is not enough, because a configuration-only
   // release has the same images as the old stable.
-  if (!hasRevisionTemplate(templateObject, revision)) {
-    if (hasRevisionTemplate(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces'])
+  if (!podTemplateMatchesRevision(templateObject, revision)) {
+    if (podTemplateMatchesRevision(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces'])
       return { ...UNNOTICED_STATUS, phase: 'promoted', weight: null };
     return buildSupersededStatus(templateObject, stable, revision);
   }
@@ -200,12 +200,12 @@ const readStatusIgnoringPause = (
       ...UNNOTICED_STATUS,
       phase: 'stuck',
       weight: null,
-      reason: createReason('engine-failed', `${variant.title}: ${invalidSpecMessage}`),
+      reason: createOutcomeReason('engine-failed', `${variant.title}: ${invalidSpecMessage}`),
     };
   // Until `currentPodHash` belongs to this pod template, every status field describes the previous release.
-  if (!hasRevisionTemplate(canary, revision)) return UNNOTICED_STATUS;
+  if (!podTemplateMatchesRevision(canary, revision)) return UNNOTICED_STATUS;
   const weight = canary === stable ? null : computeCanaryWeight(object, canary, stable);
-  const base: ExternalReleaseStatus = { ...UNNOTICED_STATUS, weight, checks: listAnalysisRunChecks(snapshot) };
+  const base: ExternalReleaseStatus = { ...UNNOTICED_STATUS, weight, checks: listLatestAnalysisRunResults(snapshot) };
   const isFastRollback = isWithinRollbackWindow(snapshot, variant.stableHash(object));
   if (canary !== stable && isTrueAtPointer(object, '/status/abort') && !isFastRollback)
     return buildAbortedStatus(snapshot, base, variant.title);
@@ -222,6 +222,6 @@ export const readArgoReleaseStatus = (
   revision: FollowedRevision,
   variant: ArgoVariant,
 ): ExternalReleaseStatus => {
-  const status = readStatusIgnoringPause(snapshot, revision, variant);
+  const status = readArgoStatusIgnoringSpecPaused(snapshot, revision, variant);
   return isTrueAtPointer(snapshot.object, '/spec/paused') ? { ...status, wait: 'paused' } : status;
 };

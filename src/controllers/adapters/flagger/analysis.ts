@@ -44,7 +44,7 @@ export const getIterationCount = (canary: KubeObject): number =>
  * null if the Canary has no `spec.provider`, because Flagger's command-line flag then decides whether there is a
  * router.
  */
-export const getWeightAfterIterations = (canary: KubeObject): BasisPoints | null => {
+export const getWeightAfterBlueGreenIterations = (canary: KubeObject): BasisPoints | null => {
   if (usesKubernetesProvider(canary)) return 0;
   return getStringAtPointer(canary, '/spec/provider') === '' ? null : ALL_TRAFFIC;
 };

@@ -8,7 +8,7 @@ import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
 import { asRecord, asString, type UnknownRecord } from '../../../util/shape.ts';
 import type { Ms } from '../../../util/units.ts';
 import { asRecordArray, toSanitizedLine } from '../../../workloads/deployment/read/shape.ts';
-import { createReason, sanitizeControllerMessage } from '../shared.ts';
+import { createOutcomeReason, sanitizeControllerMessage } from '../shared.ts';
 import { getAnalysisSpec, listWebhookNames } from './analysis.ts';
 
 export const getWarningEventListRef = ({ ref, object }: ControllerSnapshot): ListRef => ({
@@ -80,15 +80,15 @@ export const listFlaggerChecks = (
 
 export const explainFlaggerRollback = ({ object }: ControllerSnapshot, warning: string | null): Reason => {
   if (warning === null)
-    return createReason(
+    return createOutcomeReason(
       'engine-failed',
       'Flagger rolled the release back, and no readable Event gives the reason. Check the Flagger logs',
     );
   const text = `Flagger: ${warning}`;
   const metric = listFlaggerChecks(object, 'pending').find(({ name }) => isThresholdWarningForMetric(warning, name));
-  if (metric !== undefined) return createReason('metric-failed', text, metric.name);
-  if (warning.startsWith('manual webhook')) return createReason('aborted-by-user', text);
-  return createReason(
+  if (metric !== undefined) return createOutcomeReason('metric-failed', text, metric.name);
+  if (warning.startsWith('manual webhook')) return createOutcomeReason('aborted-by-user', text);
+  return createOutcomeReason(
     /^canary \w+ \S+ not ready|^progress deadline/.test(warning) ? 'canary-not-ready' : 'engine-failed',
     text,
   );

@@ -7,7 +7,7 @@ import { formatObjectRef, getCachedObject, type WriteRequest } from '../../../ku
 import type { ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { toSanitizedLine } from '../../../workloads/deployment/read/shape.ts';
-import { buildSpecFlagPatch, getCountAtPointer, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
+import { buildBooleanSpecFieldPatch, getCountAtPointer, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
 import {
   buildFlaggerSteps,
   explainStalledWeights,
@@ -18,15 +18,15 @@ import {
 import { getWarningEventListRef } from './events.ts';
 import {
   ANALYSIS_PHASES,
-  describePendingGate,
+  describePendingApprovalWebhook,
+  doesTargetPodSpecDifferFromPrimary,
   getCanaryPhase,
   getPrimaryDeploymentRef,
   getTargetDeploymentRef,
   hasPromotionFailed,
   isPromotionInProgress,
-  mayHaveUndetectedChange,
   readFlaggerReleaseStatus,
-  readStatusBaseline,
+  readFlaggerRevisionMarkers,
 } from './status.ts';
 
 const getApexServiceName = (snapshot: ControllerSnapshot): string =>
@@ -43,28 +43,32 @@ const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalCo
   const threshold = getFailedChecksThreshold(object);
   if (getCountAtPointer(object, '/status/failedChecks') < threshold) {
     const failedChecksPatch = buildJsonPatchRequest(ref, [
-      buildTestOperation('/status/lastAppliedSpec', readStatusBaseline(snapshot).hash),
+      buildTestOperation('/status/lastAppliedSpec', readFlaggerRevisionMarkers(snapshot).hash),
       buildAddOperation('/status/failedChecks', threshold),
     ]);
     requests.push({ ...failedChecksPatch, subresource: 'status' });
   }
-  requests.push(...buildSpecFlagPatch(snapshot, 'suspend', false));
+  requests.push(...buildBooleanSpecFieldPatch(snapshot, 'suspend', false));
   return ok(requests);
 };
 
 const buildFlaggerCommandRequests: ExternalController['planCommand'] = (snapshot, command) => {
-  const gate = describePendingGate(snapshot);
+  const gate = describePendingApprovalWebhook(snapshot);
   const gateProblem = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
   if (command === 'abort') return buildAbortRequests(snapshot);
   if (command === 'resume') {
-    if (isTrueAtPointer(snapshot.object, '/spec/suspend')) return ok(buildSpecFlagPatch(snapshot, 'suspend', false));
+    if (isTrueAtPointer(snapshot.object, '/spec/suspend'))
+      return ok(buildBooleanSpecFieldPatch(snapshot, 'suspend', false));
     return gate === null ? problem('the release is not paused') : gateProblem;
   }
   if (isPromotionInProgress(snapshot) || isAnalysisSkipped(snapshot.object))
     return problem('Flagger is already promoting it');
-  if (command === 'pause') return ok(buildSpecFlagPatch(snapshot, 'suspend', true));
+  if (command === 'pause') return ok(buildBooleanSpecFieldPatch(snapshot, 'suspend', true));
   if (getCanaryPhase(snapshot) === 'Waiting') return gateProblem;
-  return ok([...buildSpecFlagPatch(snapshot, 'skipAnalysis', true), ...buildSpecFlagPatch(snapshot, 'suspend', false)]);
+  return ok([
+    ...buildBooleanSpecFieldPatch(snapshot, 'skipAnalysis', true),
+    ...buildBooleanSpecFieldPatch(snapshot, 'suspend', false),
+  ]);
 };
 
 /**
@@ -167,8 +171,8 @@ export const flaggerController: ExternalController = {
   }),
   getRoutePlaceholder: (snapshot) =>
     getStringAtPointer(snapshot.object, '/spec/ingressRef/name') || getApexServiceName(snapshot),
-  readBaseline: readStatusBaseline,
-  mayHaveMissed: mayHaveUndetectedChange,
+  readBaseline: readFlaggerRevisionMarkers,
+  mayHaveMissed: doesTargetPodSpecDifferFromPrimary,
   buildRevisionAnnotation: (_snapshot, _images, id) => id,
   read: (snapshot, revision) => {
     const status = readFlaggerReleaseStatus(snapshot, revision);
@@ -176,8 +180,8 @@ export const flaggerController: ExternalController = {
   },
   planCommand: buildFlaggerCommandRequests,
   undo: (snapshot, command) => {
-    if (command === 'pause') return buildSpecFlagPatch(snapshot, 'suspend', false);
-    if (command === 'promote') return buildSpecFlagPatch(snapshot, 'skipAnalysis', false);
+    if (command === 'pause') return buildBooleanSpecFieldPatch(snapshot, 'suspend', false);
+    if (command === 'promote') return buildBooleanSpecFieldPatch(snapshot, 'skipAnalysis', false);
     return [];
   },
 };

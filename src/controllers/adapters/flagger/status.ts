@@ -13,17 +13,17 @@ import { ALL_TRAFFIC } from '../../../util/units.ts';
 import { isDeploymentRolledOut, parseDeployment } from '../../../workloads/deployment/read/shape.ts';
 import {
   buildSupersededStatus,
-  createReason,
+  createOutcomeReason,
   getCountAtPointer,
   getStringAtPointer,
-  hasRevisionTemplate,
+  podTemplateMatchesRevision,
 } from '../shared.ts';
 import {
   buildFlaggerSteps,
   getAnalysisIntervalMs,
   getFailedChecksThreshold,
   getIterationCount,
-  getWeightAfterIterations,
+  getWeightAfterBlueGreenIterations,
   isAnalysisSkipped,
   listWebhookNames,
 } from './analysis.ts';
@@ -56,7 +56,7 @@ const getPromotionId = (snapshot: ControllerSnapshot): string =>
  * `turn` is the last update time of the Promoted condition, and `tick` is `status.lastTransitionTime`. While the phase
  * stays Failed, only `tick` keeps advancing.
  */
-export const readStatusBaseline = (
+export const readFlaggerRevisionMarkers = (
   snapshot: ControllerSnapshot,
 ): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
   hash: getStringAtPointer(snapshot.object, '/status/lastAppliedSpec'),
@@ -71,8 +71,10 @@ export const readStatusBaseline = (
  * Returns true if Flagger has promoted a revision since the release's initial state was recorded. The primary's images
  * cannot show this, because a release that changes only configuration keeps the same images.
  */
-const hasPromotedSinceBaseline = (snapshot: ControllerSnapshot, { baseline: initial }: FollowedRevision): boolean =>
-  getPromotionId(snapshot) !== initial['promotion'];
+const hasFlaggerPromotedSinceReleaseStart = (
+  snapshot: ControllerSnapshot,
+  { baseline: initial }: FollowedRevision,
+): boolean => getPromotionId(snapshot) !== initial['promotion'];
 
 /**
  * Returns true if the Flagger Canary's Failed phase belongs to this revision, and not to an earlier one. A new spec
@@ -82,7 +84,7 @@ const hasRevisionFailed = (
   snapshot: ControllerSnapshot,
   { baseline: initial, wasThere }: FollowedRevision,
 ): boolean => {
-  const current = readStatusBaseline(snapshot);
+  const current = readFlaggerRevisionMarkers(snapshot);
   const isNewHash = current.hash !== initial['hash'];
   if (getCanaryPhase(snapshot) !== 'Failed') return false;
   if (current.turn !== initial['turn']) return isNewHash || wasThere;
@@ -100,7 +102,7 @@ const isTemplateReverted = (
   snapshot: ControllerSnapshot,
   { baseline: initial, wasThere }: FollowedRevision,
 ): boolean => {
-  const { hash, turn } = readStatusBaseline(snapshot);
+  const { hash, turn } = readFlaggerRevisionMarkers(snapshot);
   if (
     hash !== getStringAtPointer(snapshot.object, '/status/lastPromotedSpec') ||
     (wasThere && turn !== initial['turn'])
@@ -119,7 +121,7 @@ const isTemplateReverted = (
  *
  * An admission webhook can also cause a difference, so the result is a reason to wait, not proof of a change.
  */
-export const mayHaveUndetectedChange = (snapshot: ControllerSnapshot): boolean => {
+export const doesTargetPodSpecDifferFromPrimary = (snapshot: ControllerSnapshot): boolean => {
   const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
     toCanonicalJson(
       getValueAtPointer(getCachedObject(snapshot.cache, ref) ?? {}, '/spec/template/spec') ?? null,
@@ -143,7 +145,7 @@ const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseSta
   // search starts 1.5 intervals before the rollback.
   const warning = findLatestWarningSince(
     snapshot,
-    Date.parse(readStatusBaseline(snapshot).turn) - 1.5 * getAnalysisIntervalMs(snapshot.object),
+    Date.parse(readFlaggerRevisionMarkers(snapshot).turn) - 1.5 * getAnalysisIntervalMs(snapshot.object),
   );
   const checks = listFlaggerChecks(snapshot.object, 'pending', warning);
   return { ...UNNOTICED_STATUS, phase: 'rolled-back', reason: explainFlaggerRollback(snapshot, warning), checks };
@@ -170,14 +172,14 @@ const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: bo
       ...base,
       phase: 'stuck',
       weight: isTrafficOnCanary ? ALL_TRAFFIC : null,
-      reason: createReason('promote-failed', text),
+      reason: createOutcomeReason('promote-failed', text),
     };
   }
   const isFinished = isPrimaryRolledOut && (hasNewerTemplate || !isPromotionInProgress(snapshot));
   return { ...base, phase: isFinished ? 'promoted' : 'promoting' };
 };
 
-export const describePendingGate = (snapshot: ControllerSnapshot): string | null => {
+export const describePendingApprovalWebhook = (snapshot: ControllerSnapshot): string | null => {
   const type = GATE_WEBHOOK_BY_PHASE.get(getCanaryPhase(snapshot));
   return type === undefined ? null : `its ${type} webhook (${listWebhookNames(snapshot.object, type).join(', ')})`;
 };
@@ -201,9 +203,9 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatu
   const step = findActiveStepIndex(snapshot);
   const failures = getCountAtPointer(object, '/status/failedChecks');
   const completedIterations = getCountAtPointer(object, '/status/iterations');
-  const warning = findLatestWarningSince(snapshot, Date.parse(readStatusBaseline(snapshot).tick) - 1_000);
+  const warning = findLatestWarningSince(snapshot, Date.parse(readFlaggerRevisionMarkers(snapshot).tick) - 1_000);
   const iterations = getIterationCount(object);
-  const gate = describePendingGate(snapshot);
+  const gate = describePendingApprovalWebhook(snapshot);
 
   const activities: string[] = [];
   if (gate !== null) activities.push(gate);
@@ -218,7 +220,7 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatu
   return {
     phase: step < 0 ? 'starting' : 'stepping',
     step,
-    weight: isPastIterations ? getWeightAfterIterations(object) : stepWeight,
+    weight: isPastIterations ? getWeightAfterBlueGreenIterations(object) : stepWeight,
     wait: gate === null ? null : 'approval',
     doing: activities.join('; ') || null,
     reason: null,
@@ -235,17 +237,24 @@ export const readFlaggerReleaseStatus = (
   const phase = getCanaryPhase(snapshot);
   // Flagger also reports Succeeded after the template is reverted, so only the primary shows which version was
   // promoted.
-  const isPromoted = hasRevisionTemplate(primary, revision) && hasPromotedSinceBaseline(snapshot, revision);
-  if (!hasRevisionTemplate(target, revision))
+  const isPromoted =
+    podTemplateMatchesRevision(primary, revision) && hasFlaggerPromotedSinceReleaseStart(snapshot, revision);
+  if (!podTemplateMatchesRevision(target, revision))
     return isPromoted ? buildPromotionStatus(snapshot, true) : buildSupersededStatus(target, primary, revision);
   if (isPromoted) return buildPromotionStatus(snapshot, false);
   if (phase === 'Waiting')
-    return { ...UNNOTICED_STATUS, phase: 'starting', wait: 'approval', doing: describePendingGate(snapshot) };
+    return {
+      ...UNNOTICED_STATUS,
+      phase: 'starting',
+      wait: 'approval',
+      doing: describePendingApprovalWebhook(snapshot),
+    };
   if (ANALYSIS_PHASES.includes(phase)) {
-    const isRevisionDetected = revision.wasThere || readStatusBaseline(snapshot).hash !== revision.baseline['hash'];
+    const isRevisionDetected =
+      revision.wasThere || readFlaggerRevisionMarkers(snapshot).hash !== revision.baseline['hash'];
     return isRevisionDetected ? buildAnalysisStatus(snapshot) : UNNOTICED_STATUS;
   }
   const isRolledBack = phase === 'Failed' && !hasPromotionFailed(snapshot) && !isTemplateReverted(snapshot, revision);
-  if (hasRevisionTemplate(primary, revision) && !isRolledBack) return buildPromotionStatus(snapshot, false);
+  if (podTemplateMatchesRevision(primary, revision) && !isRolledBack) return buildPromotionStatus(snapshot, false);
   return hasRevisionFailed(snapshot, revision) ? buildRolledBackStatus(snapshot) : UNNOTICED_STATUS;
 };

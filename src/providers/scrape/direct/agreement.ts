@@ -1,7 +1,7 @@
 import { parseSeriesLabels, type Series } from '../../../model/sample.ts';
 import { compileSelector } from '../../../promql/selectors.ts';
 import type { CounterQuery } from '../counters.ts';
-import { type CounterSample, pairStoredAndScrapedSeries } from './series-pairing.ts';
+import { type CounterSample, pairPrometheusAndScrapedSeries } from './series-pairing.ts';
 
 /**
  * A series that a pod exposes but Prometheus lacks is tolerated up to this counter value, because it may have appeared
@@ -39,7 +39,7 @@ export const doesScrapeMatchPrometheus = (
     listRequestCountSeries(prometheusSample).filter(isFromSharedPod),
     listRequestCountSeries(scrapedSample).filter(isFromSharedPod),
   ];
-  const scrapedIdByPrometheusId = pairStoredAndScrapedSeries(prometheusSeries, scrapedSeries);
+  const scrapedIdByPrometheusId = pairPrometheusAndScrapedSeries(prometheusSeries, scrapedSeries);
   const pairedIds = new Set(scrapedIdByPrometheusId.values());
   const values = new Map(scrapedSeries.map((series) => [series.id, getLastSeriesPoint(series)[1]]));
   const matcherLabels = listMatcherLabelNames(query);
@@ -71,7 +71,9 @@ const hasScrapedFailureSeries = (
 ): boolean => {
   if (prometheusSample.kind !== 'counters' || scrapedSample.kind !== 'counters') return true;
   const prometheusSeries = prometheusSample.failures.filter((series) => series.pod === null || isFromSharedPod(series));
-  return prometheusSeries.length === 0 || pairStoredAndScrapedSeries(prometheusSeries, scrapedSample.failures).size > 0;
+  return (
+    prometheusSeries.length === 0 || pairPrometheusAndScrapedSeries(prometheusSeries, scrapedSample.failures).size > 0
+  );
 };
 
 const listMatcherLabelNames = (query: CounterQuery): readonly string[] => {

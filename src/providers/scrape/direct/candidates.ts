@@ -51,15 +51,15 @@ export const findMetricsEndpointCandidates = async (
 
   const candidates: UnresolvedCandidate[] = [{ spec: { kind: 'auto' }, declaredBy: 'their annotations' }];
   for (const monitor of podMonitors) {
-    candidates.push(...listCandidatesFromMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name));
+    candidates.push(...listEndpointsOfPodOrServiceMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name));
   }
   for (const monitor of serviceMonitors) {
     for (const service of services) {
       const resolvePort = (name: string): unknown => getServiceTargetPort(service, name);
-      candidates.push(...listCandidatesFromMonitor(monitor, service, 'endpoints', resolvePort));
+      candidates.push(...listEndpointsOfPodOrServiceMonitor(monitor, service, 'endpoints', resolvePort));
     }
   }
-  if (annotations['prometheus.io/scrape'] !== 'false') candidates.push(...listCandidatesFromPortNames(pod));
+  if (annotations['prometheus.io/scrape'] !== 'false') candidates.push(...listMetricsEndpointsFromPortNames(pod));
 
   const candidateByUrl = new Map<string, MetricsEndpointCandidate>();
   for (const candidate of candidates) {
@@ -72,7 +72,7 @@ export const findMetricsEndpointCandidates = async (
   return [...candidateByUrl.values()].slice(0, MAX_ENDPOINT_CANDIDATES);
 };
 
-const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
+const listMetricsEndpointsFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
   listPodPorts(pod)
     .filter(({ name }) => METRICS_PORT_NAME.test(name))
     .map(({ name }) => ({ spec: { kind: 'port', port: name, path: '/metrics' }, declaredBy: 'the port name' }));
@@ -82,7 +82,7 @@ const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandid
  * is a port name, and takes precedence over `targetPort` (prometheus-operator@0664831,
  * pkg/apis/monitoring/v1/podmonitor_types.go).
  */
-const listCandidatesFromMonitor = (
+const listEndpointsOfPodOrServiceMonitor = (
   monitor: KubeObject,
   selected: KubeObject,
   key: string,

@@ -26,7 +26,7 @@ const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
 
 /**
  * True for a counter or histogram query in PromQL. Queries for vendors such as Datadog are excluded, because they use
- * other query languages. Web and external metrics never get here, because `withEndpointMetrics` routes them elsewhere.
+ * other query languages. Web and external metrics never get here, because `withWebAndExternalMetrics` routes them elsewhere.
  */
 const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
   isCounterQuery(query) && query.store === undefined;

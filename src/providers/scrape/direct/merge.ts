@@ -2,7 +2,7 @@
 
 import type { BucketSeries, Sample, Series } from '../../../model/sample.ts';
 import type { Ms } from '../../../util/units.ts';
-import { isCounterSample, pairStoredAndScrapedSeries } from './series-pairing.ts';
+import { isCounterSample, pairPrometheusAndScrapedSeries } from './series-pairing.ts';
 
 type Points = Series['points'];
 
@@ -22,7 +22,7 @@ interface ScrapedCounterHistory<Kind> {
 const MAX_CLOCK_SKEW_MS: Ms = 10_000;
 
 /** Uses the directly scraped points for the period that they cover, and Prometheus's points before and after it. */
-const mergeStoredAndScrapedPoints = (
+const mergePrometheusAndScrapedPoints = (
   storedPoints: Points,
   { series: { points }, first }: ScrapedCounterHistory<Series>,
 ): Points => {
@@ -68,7 +68,7 @@ const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
     const unpairedStored = stored.filter(({ id }) => !scrapedIdByStoredId.has(id));
     const pairedIds = new Set(scrapedIdByStoredId.values());
     const unpairedScraped = [...tracks.values()].map(({ series }) => series).filter(({ id }) => !pairedIds.has(id));
-    for (const [id, scrapedId] of pairStoredAndScrapedSeries(unpairedStored, unpairedScraped)) {
+    for (const [id, scrapedId] of pairPrometheusAndScrapedSeries(unpairedStored, unpairedScraped)) {
       scrapedIdByStoredId.set(id, scrapedId);
       reportedIdByScrapedId.set(scrapedId, reportedIdByScrapedId.get(scrapedId) ?? id);
     }
@@ -84,7 +84,7 @@ const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
         mergedByKey.set(key, {
           ...series,
           id: reportedIdByScrapedId.get(series.id) ?? series.id,
-          points: mergeStoredAndScrapedPoints(storedSeries?.points ?? [], track),
+          points: mergePrometheusAndScrapedPoints(storedSeries?.points ?? [], track),
         });
     }
     return [...mergedByKey.values()];

@@ -12,7 +12,7 @@ import { createCachingSelectorCompiler, createScrapedCounterTracker } from '../c
 import type { PodMetricsEndpoint } from '../endpoint.ts';
 import { createAppPodScraper } from '../index.ts';
 import type { PodReader } from '../read-pod.ts';
-import { createPodReader } from '../read-pod.ts';
+import { createPodMetricsReader } from '../read-pod.ts';
 import { doesScrapeMatchPrometheus, getLastSeriesPoint, listRequestCountSeries } from './agreement.ts';
 import type { MetricsEndpointCandidate } from './candidates.ts';
 import { findMetricsEndpointCandidates } from './candidates.ts';
@@ -109,7 +109,7 @@ const probeMetricsEndpoint = async (
       const countsScrapes = await canScrapesSkewRequestCount(
         query,
         storedSample,
-        { reader: createPodReader(proxyOnlyOptions), endpoint },
+        { reader: createPodMetricsReader(proxyOnlyOptions), endpoint },
         signal,
       );
       return countsScrapes ? 'they appear to count each scrape as a request' : null;

@@ -16,7 +16,7 @@ const TARGET_LABELS: readonly string[] = ['namespace', 'container'];
  * ignored. A pod's label also matches under the name `exported_…`, which Prometheus gives to conflicting labels unless
  * `honor_labels` is set.
  */
-const areScrapedLabelsInStoredSeries = (scrapedLabels: SeriesLabelMap, storedLabels: SeriesLabelMap): boolean =>
+const areScrapedLabelsInPrometheusSeries = (scrapedLabels: SeriesLabelMap, storedLabels: SeriesLabelMap): boolean =>
   [...scrapedLabels].every(
     ([name, value]) =>
       TARGET_LABELS.includes(name) ||
@@ -28,7 +28,7 @@ const areScrapedLabelsInStoredSeries = (scrapedLabels: SeriesLabelMap, storedLab
 type SeriesIdentity = Pick<Series, 'id' | 'pod'>;
 
 /** Maps each Prometheus series ID to the ID of the same counter in the direct scrape of its pod, if there is one. */
-export const pairStoredAndScrapedSeries = (
+export const pairPrometheusAndScrapedSeries = (
   stored: readonly SeriesIdentity[],
   scraped: readonly SeriesIdentity[],
 ): ReadonlyMap<string, string> => {
@@ -42,7 +42,7 @@ export const pairStoredAndScrapedSeries = (
   for (const id of ids) {
     const labels = parseSeriesLabels(id);
     const podEntries = byPod.get(labels.get('pod') ?? null);
-    const match = podEntries?.find((entry) => areScrapedLabelsInStoredSeries(entry.labels, labels));
+    const match = podEntries?.find((entry) => areScrapedLabelsInPrometheusSeries(entry.labels, labels));
     if (match !== undefined) scrapedIdByStoredId.set(id, match.id);
   }
   return scrapedIdByStoredId;

@@ -10,8 +10,8 @@ import type { Ms } from '../../../util/units.ts';
 import {
   buildDesiredTraffic,
   defineStage,
+  describeWaitForApiWrite,
   describeWeightVerificationWait,
-  describeWriteWait,
   findFreshObservation,
   isTrafficSplitByRouter,
   type StageDefinition,
@@ -37,7 +37,7 @@ export const findApplicationStep = (intent: WriteIntent): ApplicationStep | null
  * Returns how long a release with the `helm` or `apply` input has gone without reporting progress. A task that is
  * waiting reports every second. A Helm upgrade is one long call, and never counts as stalled.
  */
-export const getApplicationStallMs = (rollout: Rollout, intent: WriteIntent | null, now: Ms): Ms => {
+export const getTimeWithoutReleaseProgressMs = (rollout: Rollout, intent: WriteIntent | null, now: Ms): Ms => {
   const isDue =
     isApplicationRelease(rollout) &&
     intent !== null &&
@@ -91,7 +91,7 @@ export const helmHandoverStages: readonly StageDefinition[] = [
     applies: shouldRestoreRouteForHelm,
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: (rollout) =>
-      describeWriteWait(rollout) ??
+      describeWaitForApiWrite(rollout) ??
       (findFreshObservation(rollout)?.restored === true ? null : 'the route to be restored'),
     onFailure: 'halt',
   }),

@@ -4,8 +4,8 @@ import { cleanUpApplicationStage, finishApplicationStage } from './application.t
 import {
   defineStage,
   describeRouterStatusWait,
+  describeWaitForApiWrite,
   describeWorkloadWait,
-  describeWriteWait,
   findFreshObservation,
   isTrafficSplitByRouter,
   type StageDefinition,
@@ -13,7 +13,7 @@ import {
 } from './stage-definition.ts';
 
 const describeRouteRestoreWait = (rollout: Rollout): string | null => {
-  const writeWait = describeWriteWait(rollout);
+  const writeWait = describeWaitForApiWrite(rollout);
   if (writeWait !== null) return writeWait;
   if (findFreshObservation(rollout)?.restored !== true) return 'the route to be restored';
   // A Knative Service holds both the pod template and the traffic split. It counts as restored only once its status
@@ -22,7 +22,7 @@ const describeRouteRestoreWait = (rollout: Rollout): string | null => {
 };
 
 const describeCanaryDeletionWait = (rollout: Rollout): string | null => {
-  const writeWait = describeWriteWait(rollout);
+  const writeWait = describeWaitForApiWrite(rollout);
   if (writeWait !== null) return writeWait;
   const observation = findFreshObservation(rollout);
   return observation !== null && observation.canary === null ? null : 'the canary Deployment to be deleted';
@@ -66,7 +66,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     intent: (rollout) => ({ kind: 'workload', stage: buildCanaryRestoreStage(rollout) }),
     watchedStage: buildCanaryRestoreStage,
     waitingFor: (rollout) =>
-      describeWriteWait(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
+      describeWaitForApiWrite(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'go-on',
   }),

@@ -1,7 +1,7 @@
-import { isCountingCohortTraffic } from '../../../model/cohort.ts';
-import { describeCohort } from '../../../model/cohort-text.ts';
+import { isCountingMatchedUserTraffic } from '../../../model/cohort.ts';
+import { describeRoutingHeaderOrCookie } from '../../../model/cohort-text.ts';
 import type { Rollout } from '../../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../model/traffic.ts';
 import { defineStage, describeWeightVerificationWait, type StageDefinition } from './stage-definition.ts';
 
 /**
@@ -14,7 +14,7 @@ const MIN_SCRAPES_AFTER_COHORT = 2;
  * Describes the wait for a metric to report the last requests that `match` selected, or returns null. Without this
  * wait, requests that are reported late would be analysed as traffic of the first weight.
  */
-const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
+const describeWaitForMatchStepMetrics = ({ plan, metrics }: Rollout): string | null => {
   const laggingMetric = metrics.find(
     ({ name, total, shareScrapes, unshared, noDataSince }) =>
       total.canary.requests > 0 &&
@@ -31,13 +31,14 @@ const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
  * has no traffic.
  */
 export const endCohortStage: StageDefinition = defineStage('end-cohort', 'weight-not-confirmed', {
-  applies: (rollout) => isCountingCohortTraffic(rollout) && rollout.step === rollout.steps.length,
-  desiredTraffic: () => toWeightOnlyTraffic(0),
+  applies: (rollout) => isCountingMatchedUserTraffic(rollout) && rollout.step === rollout.steps.length,
+  desiredTraffic: () => buildTrafficSplitFromWeight(0),
   intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
   waitingFor: (rollout, now) => {
     const isWithinNoDataTimeout = now - (rollout.stage.verifiedAt ?? now) < rollout.plan.timings.noDataMs;
     return (
-      describeWeightVerificationWait(rollout, now) ?? (isWithinNoDataTimeout ? describeCohortDataWait(rollout) : null)
+      describeWeightVerificationWait(rollout, now) ??
+      (isWithinNoDataTimeout ? describeWaitForMatchStepMetrics(rollout) : null)
     );
   },
   deadlineMs: ({ timings }) => timings.verifyMs + timings.noDataMs,
@@ -52,6 +53,6 @@ export const withUnusedCohortWarning = (rollout: Rollout): Rollout => {
   const countedMetrics = metrics.filter(({ streams }) => streams.length > 0);
   const hadNoRequests = countedMetrics.length > 0 && countedMetrics.every(({ total }) => total.canary.requests === 0);
   if (stage.name !== 'end-cohort' || !hadNoRequests || plan.target.preview === undefined) return rollout;
-  const text = `The canary received no request with ${describeCohort(plan.target.preview.cohort)}, so the \`match\` step tested nothing. Check that requests reach the router with exactly that value`;
+  const text = `The canary received no request with ${describeRoutingHeaderOrCookie(plan.target.preview.cohort)}, so the \`match\` step tested nothing. Check that requests reach the router with exactly that value`;
   return { ...rollout, warnings: [...warnings, text] };
 };

@@ -2,7 +2,7 @@
 // provided that it has ready pods.
 
 import type { Rollout, VersionStatus } from '../../../model/rollout.ts';
-import { countServingPods, findReadyStableRequirement } from '../../../model/serving.ts';
+import { countServingPods, findRouterNeedForReadyStablePod } from '../../../model/serving.ts';
 import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { ALL_TRAFFIC } from '../../../util/units.ts';
 import { isStableUpdatedInPlace } from './in-place.ts';
@@ -52,7 +52,7 @@ export const formatFailoverWarning = (
     failover === 'without-canary' ? (['canary', 'stable'] as const) : (['stable', 'canary'] as const);
   const problem = versions?.[lostVersion]?.problem ?? null;
   const state = `The ${lostVersion} Deployment had no ready pods${problem === null ? '' : ` (${problem})`}`;
-  if (lostVersion === 'stable' && findReadyStableRequirement(plan) !== null)
+  if (lostVersion === 'stable' && findRouterNeedForReadyStablePod(plan) !== null)
     return `${state}. The canary's weight was set to 100%, which takes effect once a stable pod is ready`;
   return `${state}. All traffic was moved to the ${otherVersion} Deployment`;
 };

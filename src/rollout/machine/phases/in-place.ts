@@ -31,7 +31,7 @@ export const isStableOnOldVersion = ({ stableTemplate }: Plan, stable: VersionSt
   stable != null && [stable.template, stable.version].includes(stableTemplate);
 
 /** Returns the number of canary pods that are needed to serve all traffic. */
-export const getFullCanaryReplicas = ({ plan, observation }: Rollout): number =>
+export const getCanaryReplicasForAllTraffic = ({ plan, observation }: Rollout): number =>
   Math.max(getReplicasForFullLoad(plan), observation?.stable?.ready ?? 0);
 
 const countReadyCanaryPods = ({ observation }: Rollout): number => countServingPods(observation?.canary);
@@ -49,9 +49,9 @@ export const isStableDownWithTraffic = (rollout: Rollout): boolean =>
   rollout.observation !== null && countReadyStablePods(rollout) === 0 && rollout.traffic.wanted.canary < ALL_TRAFFIC;
 
 /** Returns the highest weight that the canary's ready pods can serve, rounded down to the router's granularity. */
-const computeCanaryCapacityWeight = (rollout: Rollout): BasisPoints => {
+const computeMaxWeightCanaryCanServe = (rollout: Rollout): BasisPoints => {
   const { granularity } = rollout.plan.abilities;
-  const share = (countReadyCanaryPods(rollout) / getFullCanaryReplicas(rollout)) * ALL_TRAFFIC;
+  const share = (countReadyCanaryPods(rollout) / getCanaryReplicasForAllTraffic(rollout)) * ALL_TRAFFIC;
   return Math.min(ALL_TRAFFIC, Math.floor(share / granularity) * granularity);
 };
 
@@ -60,13 +60,15 @@ const computeCanaryCapacityWeight = (rollout: Rollout): BasisPoints => {
  * stable has no ready pods. Otherwise a canary that has traffic keeps its weight, unless the updated stable caused the
  * failure. In the remaining cases, the canary gets the weight that its ready pods can serve.
  */
-export const computeFallbackCanaryWeight = (rollout: Rollout): BasisPoints => {
+export const computeCanaryWeightAfterFailedPromotion = (rollout: Rollout): BasisPoints => {
   // The `keep-capacity` stage has just seen the scaled-up canary's pods ready, so after it the canary can serve all
   // traffic.
   const hasPods = !isStableUpdatedInPlace(rollout.plan) || rollout.stage.name === 'keep-capacity';
   if (hasPods || countReadyStablePods(rollout) === 0) return ALL_TRAFFIC;
   const { canary } = rollout.traffic.wanted;
-  return canary > 0 && !isUpdatedStableAtFault(rollout, rollout.reason) ? canary : computeCanaryCapacityWeight(rollout);
+  return canary > 0 && !isUpdatedStableAtFault(rollout, rollout.reason)
+    ? canary
+    : computeMaxWeightCanaryCanServe(rollout);
 };
 
 /**
@@ -83,5 +85,5 @@ export const isUpdatedStableAtFault = (rollout: Rollout, reason: Reason | null):
 export const needsMoreCanaryPods = (rollout: Rollout): boolean => {
   if (!isStableUpdatedInPlace(rollout.plan)) return false;
   if (rollout.traffic.wanted.canary < ALL_TRAFFIC) return isUpdatedStableAtFault(rollout, rollout.reason);
-  return (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout);
+  return (rollout.observation?.canary?.replicas ?? 0) < getCanaryReplicasForAllTraffic(rollout);
 };

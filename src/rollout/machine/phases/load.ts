@@ -1,6 +1,6 @@
 // Implements the `load` input in the state machine: when requests are generated, how long a step waits for them, and
 // when the canary has failed.
-import { applyLoadRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/load.ts';
+import { analyseLoadTestRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/load.ts';
 import { formatFailureRates } from '../../../analysis/verdict-text.ts';
 import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound } from '../../../model/load.ts';
 import type { Plan, PlannedStep } from '../../../model/plan.ts';
@@ -42,7 +42,7 @@ export const getLoadStageDurationMs = (plan: Plan): Ms =>
 export const shouldStopLoadBeforeUsers = ({ load, metrics }: Plan): boolean =>
   load?.hasUrl === true && metrics.length > 0;
 
-export const shouldSendLoad = ({ plan, phase, stage, step, checks }: Rollout): boolean => {
+export const shouldSendLoadTestRequests = ({ plan, phase, stage, step, checks }: Rollout): boolean => {
   if (plan.load === undefined || checks) return false;
   if (phase !== 'progressing') return stage.name === 'load' && phase === 'preparing';
   return !shouldStopLoadBeforeUsers(plan) || isStepWithoutUsers(plan.steps[step]);
@@ -53,17 +53,17 @@ export const shouldSendLoad = ({ plan, phase, stage, step, checks }: Rollout): b
  * canary's weight, within 5% and 95%. Generated requests then make up the same fraction of each version's traffic, so
  * they skew neither the comparison nor the canary's observed traffic share.
  */
-export const computeCanaryLoadShare = ({ plan, phase, step, traffic: { wanted } }: Rollout): number => {
+export const computeCanaryShareOfLoadTest = ({ plan, phase, step, traffic: { wanted } }: Rollout): number => {
   if (plan.metrics.length === 0 || phase === 'preparing' || isStepWithoutUsers(plan.steps[step])) return 0.5;
   return Math.min(1 - MIN_LOAD_SHARE, Math.max(MIN_LOAD_SHARE, (wanted.canary + wanted.mirror) / ALL_TRAFFIC));
 };
 
 export const recordLoadRounds = (rollout: Rollout, rounds: readonly LoadRound[]): Rollout => {
   const { load: plannedLoad, judgement } = rollout.plan;
-  if (plannedLoad === undefined || !shouldSendLoad(rollout)) return rollout;
+  if (plannedLoad === undefined || !shouldSendLoadTestRequests(rollout)) return rollout;
   const scope = { load: plannedLoad, judgement, step: rollout.step };
   let load = rollout.load ?? INITIAL_LOAD_STATE;
-  for (const round of rounds) load = applyLoadRound(load, round, scope);
+  for (const round of rounds) load = analyseLoadTestRound(load, round, scope);
   const { failure } = load;
   if (judgement.mode !== 'dry-run' || failure === null || rollout.load?.failure != null) return { ...rollout, load };
   const warning = `Dry run, would have rolled back. ${formatLoadMetricName(failure.signal)}: ${failure.explanation}`;
@@ -96,9 +96,9 @@ const appendErrorDetail = (text: string, error: string | null): string =>
  * Describes why `load` keeps the weight from rising, or returns null. `dueAt` is when the stage would have ended
  * without `load`.
  */
-export const describeLoadWait = (rollout: Rollout, dueAt: Ms, now: Ms): string | null => {
+export const describeLoadTestWait = (rollout: Rollout, dueAt: Ms, now: Ms): string | null => {
   const { plan, stage, load = INITIAL_LOAD_STATE } = rollout;
-  if (!shouldSendLoad(rollout)) return null;
+  if (!shouldSendLoadTestRequests(rollout)) return null;
   const firstAnalysisWait = describeFirstLoadAnalysisWait(rollout);
   if (firstAnalysisWait !== null || plan.judgement.mode === 'dry-run') return firstAnalysisWait;
   if (load.trouble !== null || (load.answeredAt ?? 0) < (stage.verifiedAt ?? stage.since))
@@ -107,9 +107,9 @@ export const describeLoadWait = (rollout: Rollout, dueAt: Ms, now: Ms): string |
   return isSuspect ? 'more responses to `load`, because the canary looks worse than stable' : null;
 };
 
-export const checkLoadFailure = (rollout: Rollout, now: Ms): Reason | null => {
+export const checkLoadTestFailure = (rollout: Rollout, now: Ms): Reason | null => {
   const { plan, stage, step, load = INITIAL_LOAD_STATE } = rollout;
-  if (!shouldSendLoad(rollout) || plan.judgement.mode === 'dry-run') return null;
+  if (!shouldSendLoadTestRequests(rollout) || plan.judgement.mode === 'dry-run') return null;
   if (load.failure !== null) {
     const metric = formatLoadMetricName(load.failure.signal);
     return { code: 'metric-failed', metric, text: `${metric}: ${load.failure.explanation}` };
@@ -120,23 +120,23 @@ export const checkLoadFailure = (rollout: Rollout, now: Ms): Reason | null => {
   const since =
     describeFirstLoadAnalysisWait(rollout) === null
       ? Math.max(stage.countedUntil, load.answeredAt ?? 0)
-      : stage.countedUntil + getFirstLoadAnalysisMs(plan);
+      : stage.countedUntil + getFirstLoadTestDurationMs(plan);
   if (now - since < plan.timings.noDataMs) return null;
-  const loadWait = describeLoadWait(rollout, Number.NEGATIVE_INFINITY, now);
+  const loadWait = describeLoadTestWait(rollout, Number.NEGATIVE_INFINITY, now);
   if (loadWait === null) return null;
   const text = `Timed out after ${formatDuration(now - since)} waiting for ${loadWait}`;
   return { code: 'metric-no-data', metric: formatLoadMetricName('errors'), text };
 };
 
-const getFirstLoadAnalysisMs = ({ load, judgement }: Plan): Ms =>
+const getFirstLoadTestDurationMs = ({ load, judgement }: Plan): Ms =>
   (load?.rounds ?? 0) * LOAD_ROUND_MS + judgement.ignoreFirstMs;
 
 /** The stage that analyses the canary under generated requests, before any user can reach it. */
 export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', {
   applies: ({ plan }) => hasLoadStage(plan),
   waitingFor: (rollout, now) =>
-    describeLoadWait(rollout, rollout.stage.since + getFirstLoadAnalysisMs(rollout.plan), now),
-  // The stage needs no deadline, because `checkLoadFailure` times it out.
+    describeLoadTestWait(rollout, rollout.stage.since + getFirstLoadTestDurationMs(rollout.plan), now),
+  // The stage needs no deadline, because `checkLoadTestFailure` times it out.
   deadlineMs: () => Number.POSITIVE_INFINITY,
 });
 

@@ -1,7 +1,7 @@
 import { listCopiedResources } from '../../../kube/objects/managed.ts';
-import { hasMatchCohort } from '../../../model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../model/cohort.ts';
 import type { Rollout } from '../../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../model/traffic.ts';
 import { prepareApplicationStage } from './application.ts';
 import { loadStage } from './load.ts';
 import { smokeStage } from './smoke.ts';
@@ -10,10 +10,10 @@ import {
   defineStage,
   describeCanaryPodsWait,
   describeRouterStatusWait,
+  describeWaitForApiWrite,
   describeWeightVerificationWait,
   describeWorkloadWait,
   describeWriteOrWorkloadWait,
-  describeWriteWait,
   findFreshObservation,
   isTrafficSplitByRouter,
   type StageDefinition,
@@ -48,7 +48,7 @@ export const preparingStages: readonly StageDefinition[] = [
   defineStage('hold-autoscaler', 'autoscaler', {
     applies: ({ plan }) => plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'hold-autoscaler' } }),
-    waitingFor: (rollout) => describeWriteWait(rollout) ?? describeStableScaleUpWait(rollout),
+    waitingFor: (rollout) => describeWaitForApiWrite(rollout) ?? describeStableScaleUpWait(rollout),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   defineStage('canary-service', 'refused-by-cluster', {
@@ -85,7 +85,7 @@ export const preparingStages: readonly StageDefinition[] = [
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getInitialCanaryReplicas(rollout) } }),
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
     waitingFor: (rollout) =>
-      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getInitialCanaryReplicas(rollout)),
+      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getInitialCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   // With `route: replicas`, the canary has no pod to test before the first step.
@@ -98,8 +98,8 @@ export const preparingStages: readonly StageDefinition[] = [
   }),
   defineStage('route-entry', 'weight-not-confirmed', {
     applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.abilities.zeroWeightEntry,
-    desiredTraffic: () => toWeightOnlyTraffic(0),
-    intent: () => ({ kind: 'traffic', want: toWeightOnlyTraffic(0) }),
+    desiredTraffic: () => buildTrafficSplitFromWeight(0),
+    intent: () => ({ kind: 'traffic', want: buildTrafficSplitFromWeight(0) }),
     // This stage does not wait for the router's proxies to apply the route change, because the next stage waits at
     // least that long.
     waitingFor: describeRouterStatusWait,
@@ -121,7 +121,7 @@ export const preparingStages: readonly StageDefinition[] = [
   // The route rule for `preview` is added after the `settle` stage. The preview pod has been ready throughout that
   // wait, so the router's proxies know its endpoint.
   defineStage('open-preview', 'weight-not-confirmed', {
-    applies: ({ plan }) => plan.target.preview !== undefined && !hasMatchCohort(plan.target),
+    applies: ({ plan }) => plan.target.preview !== undefined && !routesUsersByHeaderOrCookie(plan.target),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     // The route rule for `preview` is announced as working only once the router has confirmed it as far as it can.

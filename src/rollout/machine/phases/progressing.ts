@@ -1,4 +1,4 @@
-import { hasMatchCohort } from '../../../model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../model/cohort.ts';
 import type { PlannedStep } from '../../../model/plan.ts';
 import type { Rollout, WriteIntent } from '../../../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
@@ -12,15 +12,15 @@ import {
   wasCanaryAnalysed,
 } from '../step-gate.ts';
 import { endCohortStage } from './cohort.ts';
-import { getFullCanaryReplicas, isStableUpdatedInPlace } from './in-place.ts';
-import { describeFirstLoadAnalysisWait, describeLoadWait } from './load.ts';
+import { getCanaryReplicasForAllTraffic, isStableUpdatedInPlace } from './in-place.ts';
+import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
 import { smokeStage } from './smoke.ts';
 import {
   buildDesiredTraffic,
   defineStage,
   describeCanaryPodsWait,
+  describeWaitForApiWrite,
   describeWeightVerificationWait,
-  describeWriteWait,
   hasCanaryAutoscaler,
   isTrafficSplitByRouter,
   type StageDefinition,
@@ -78,7 +78,7 @@ const isWeightAboutToRise = (rollout: Rollout): boolean => {
  * Returns the write that scales the canary up for the next weight while the current one is still analysed. Returns null
  * if none is due.
  */
-const buildPrescaleIntent = (rollout: Rollout): WriteIntent | null => {
+const buildScaleUpForNextWeightIntent = (rollout: Rollout): WriteIntent | null => {
   const { plan, step, observation } = rollout;
   if (
     !isTrafficSplitByRouter(rollout) ||
@@ -88,18 +88,19 @@ const buildPrescaleIntent = (rollout: Rollout): WriteIntent | null => {
     return null;
   const nextStep = plan.steps[step + 1];
   if (nextStep === undefined && isStableUpdatedInPlace(plan)) return null;
-  const replicas = nextStep === undefined ? getFullCanaryReplicas(rollout) : computeStepReplicas(rollout, nextStep);
+  const replicas =
+    nextStep === undefined ? getCanaryReplicasForAllTraffic(rollout) : computeStepReplicas(rollout, nextStep);
   return (observation?.canary?.replicas ?? replicas) < replicas
     ? { kind: 'workload', stage: { kind: 'canary', replicas } }
     : null;
 };
 
-const describeShiftWait = (rollout: Rollout, now: Ms): string | null => {
+const describeTrafficShiftWait = (rollout: Rollout, now: Ms): string | null => {
   if (isTrafficSplitByRouter(rollout)) return describeWeightVerificationWait(rollout, now);
   // With `route: replicas`, a weight takes effect when the canary's new pods are ready. The wait for those pods is
   // therefore reported first, with the reason why they are not ready.
   return (
-    describeWriteWait(rollout) ??
+    describeWaitForApiWrite(rollout) ??
     describeCanaryPodsWait(rollout, getCurrentPlannedStep(rollout).canaryReplicas) ??
     describeWeightVerificationWait(rollout, now)
   );
@@ -116,7 +117,7 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
   const why =
     listReasonsStepMustWait(rollout)[0]?.why ??
     describePendingWorkflowCheck(rollout) ??
-    describeLoadWait(rollout, rollout.stage.countedUntil, now);
+    describeLoadTestWait(rollout, rollout.stage.countedUntil, now);
   if (why !== null) return why;
   return isAwaitingEndOfStepData(rollout) || needsFinalPodPoll(rollout) ? 'metrics for the end of the step' : null;
 };
@@ -129,13 +130,13 @@ export const progressingStages: readonly StageDefinition[] = [
       (hasCanaryAutoscaler(rollout) ||
         // With `match`, the watchdog may have pointed the canary's Service at stable. This stage therefore always runs,
         // because its write points the Service at the canary again.
-        hasMatchCohort(rollout.plan.target) ||
+        routesUsersByHeaderOrCookie(rollout.plan.target) ||
         (rollout.step > 0 && needsMorePodsThanPreviousStep(rollout, rollout.step)) ||
         (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout)),
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getCurrentStepReplicas(rollout) } }),
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getCurrentStepReplicas(rollout) }),
     waitingFor: (rollout) =>
-      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getCurrentStepReplicas(rollout)),
+      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCurrentStepReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   endCohortStage,
@@ -143,13 +144,13 @@ export const progressingStages: readonly StageDefinition[] = [
     desiredTraffic: (rollout) =>
       buildDesiredTraffic(rollout, getCurrentPlannedStep(rollout).weight, getCurrentPlannedStep(rollout).mirror),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: describeShiftWait,
+    waitingFor: describeTrafficShiftWait,
     // With `route: replicas`, a new pod must become ready before the weight takes effect.
     deadlineMs: ({ abilities, timings }) => (abilities.unit === 'pods' ? timings.readyMs : timings.verifyMs),
   }),
   smokeStage,
   defineStage('bake', 'metric-no-data', {
-    intent: buildPrescaleIntent,
+    intent: buildScaleUpForNextWeightIntent,
     waitingFor: describeStepWait,
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),

@@ -1,4 +1,4 @@
-import { getMaxBucketWaitPerStep } from '../../../analysis/providers/planned-buckets.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/providers/planned-buckets.ts';
 import { computeMinStepDuration } from '../../../analysis/query-windows.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
@@ -12,8 +12,8 @@ import { getApplicationStageTimeoutMs, helmHandoverStages } from './application.
 import { cleanupStages } from './cleaning.ts';
 import { failoverStages } from './failover.ts';
 import {
-  computeFallbackCanaryWeight,
-  getFullCanaryReplicas,
+  computeCanaryWeightAfterFailedPromotion,
+  getCanaryReplicasForAllTraffic,
   isCanaryDownAndStableUp,
   isStableDeployedByUser,
 } from './in-place.ts';
@@ -21,8 +21,8 @@ import {
   buildDesiredTraffic,
   defineStage,
   describeCanaryPodsWait,
+  describeWaitForApiWrite,
   describeWeightVerificationWait,
-  describeWriteWait,
   findFreshObservation,
   hasCanaryAutoscaler,
   type StageDefinition,
@@ -46,7 +46,7 @@ const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
  * Returns the traffic split with which traffic starts to return to the updated stable, which gets 20%. Stable keeps its
  * share if it already has more, as with `promote-at: last-step`.
  */
-const buildFirstReturnTraffic = (rollout: Rollout): Traffic =>
+const buildFirstTrafficSplitForUpdatedStable = (rollout: Rollout): Traffic =>
   buildDesiredTraffic(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
 
 const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
@@ -102,7 +102,7 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
   const { noDataMs, minWindowMs } = rollout.plan.timings;
   // A metrics provider that scrapes only every few minutes may have its first value later than `no-data-timeout`. The
   // time limit for waiting is therefore never shorter than the provider needs.
-  const minWaitMs = computeMinStepDuration(rollout.plan, 'return') + 2 * getMaxBucketWaitPerStep(rollout.plan);
+  const minWaitMs = computeMinStepDuration(rollout.plan, 'return') + 2 * getMaxMetricsBucketWaitPerStep(rollout.plan);
   const maxWaitMs = Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
   const waitedMs = now - (rollout.stage.verifiedAt ?? now);
   // The updated stable is analysed for at least `returnMs`. After that, the stage keeps waiting only while a metric has
@@ -114,7 +114,7 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
 const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
   plan.timings.verifyMs +
   computeMinStepDuration(plan, 'return') +
-  2 * getMaxBucketWaitPerStep(plan) +
+  2 * getMaxMetricsBucketWaitPerStep(plan) +
   plan.timings.noDataMs;
 
 /** True if the user's deploy step reset the route, which removed the canary's backend and its traffic. */
@@ -135,12 +135,15 @@ export const promotingStages: readonly StageDefinition[] = [
     applies: (rollout) =>
       shouldCanaryTakeAllTraffic(rollout) &&
       (hasCanaryAutoscaler(rollout) ||
-        (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getFullCanaryReplicas(rollout) ||
-        (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout)),
-    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanaryReplicas(rollout) } }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
+        (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getCanaryReplicasForAllTraffic(rollout) ||
+        (rollout.observation?.canary?.replicas ?? 0) < getCanaryReplicasForAllTraffic(rollout)),
+    intent: (rollout) => ({
+      kind: 'workload',
+      stage: { kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) },
+    }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
     waitingFor: (rollout) =>
-      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanaryReplicas(rollout)),
+      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   defineStage('all-traffic', 'weight-not-confirmed', {
@@ -198,8 +201,8 @@ export const promotingStages: readonly StageDefinition[] = [
       rollout.plan.abilities.granularity < ALL_TRAFFIC &&
       !isCanaryDownAndStableUp(rollout) &&
       !wasRouteResetByDeploy(rollout) &&
-      buildFirstReturnTraffic(rollout).canary > 0,
-    desiredTraffic: buildFirstReturnTraffic,
+      buildFirstTrafficSplitForUpdatedStable(rollout).canary > 0,
+    desiredTraffic: buildFirstTrafficSplitForUpdatedStable,
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) => {
       if (isCanaryDownAndStableUp(rollout)) return null;
@@ -235,17 +238,20 @@ export const promotingStages: readonly StageDefinition[] = [
  */
 export const fallbackToCanaryStages: readonly StageDefinition[] = [
   defineStage('keep-canary', 'promote-failed', {
-    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, computeFallbackCanaryWeight(rollout)),
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, computeCanaryWeightAfterFailedPromotion(rollout)),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
     onFailure: 'halt',
   }),
   defineStage('keep-capacity', 'canary-not-ready', {
-    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanaryReplicas(rollout) } }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
+    intent: (rollout) => ({
+      kind: 'workload',
+      stage: { kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) },
+    }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
     waitingFor: (rollout) =>
-      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanaryReplicas(rollout)),
+      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),

@@ -1,5 +1,5 @@
 import type { Observation, Rollout } from '../../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../model/traffic.ts';
 import { formatDuration } from '../../../util/format.ts';
 import type { Ms } from '../../../util/units.ts';
 import { describeDrainWait } from '../drain.ts';
@@ -22,7 +22,7 @@ import {
  */
 export const MAX_ROLLBACK_REJECTIONS = 3;
 
-export const needsLastResortRollback = (rollout: Rollout): boolean =>
+export const needsRollbackByServiceSelector = (rollout: Rollout): boolean =>
   rollout.traffic.wayBackRefusals >= MAX_ROLLBACK_REJECTIONS &&
   isTrafficSplitByRouter(rollout) &&
   rollout.plan.target.canaryService !== null &&
@@ -63,7 +63,7 @@ export const describeLingeringPodsWarning = (rollout: Rollout): string | null =>
  */
 const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
   if (hasSupersededWriteInFlight(rollout)) return 'an in-flight write';
-  if (needsLastResortRollback(rollout) && rollout.stage.write.kind === 'done') return null;
+  if (needsRollbackByServiceSelector(rollout) && rollout.stage.write.kind === 'done') return null;
   const observation = findFreshObservation(rollout);
   if (observation?.asWanted !== true)
     return describeWeightVerificationWait(rollout, now) ?? 'the weights to be restored';
@@ -85,8 +85,8 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
  */
 export const rollbackStages: readonly StageDefinition[] = [
   defineStage('way-back', 'weight-not-confirmed', {
-    desiredTraffic: () => toWeightOnlyTraffic(0),
-    intent: (rollout) => ({ kind: needsLastResortRollback(rollout) ? 'last-resort' : 'way-back' }),
+    desiredTraffic: () => buildTrafficSplitFromWeight(0),
+    intent: (rollout) => ({ kind: needsRollbackByServiceSelector(rollout) ? 'last-resort' : 'way-back' }),
     waitingFor: describeRollbackWait,
     deadlineMs: () => 10 * 60_000,
     onFailure: 'halt',

@@ -1,9 +1,9 @@
-import { hasMatchCohort } from '../../../model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../model/cohort.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { ReasonCode } from '../../../model/reason.ts';
 import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../../model/rollout.ts';
 import { hasStageFlag } from '../../../model/stage-flags.ts';
-import { isSameTraffic, type Traffic, toWeightOnlyTraffic } from '../../../model/traffic.ts';
+import { buildTrafficSplitFromWeight, isSameTraffic, type Traffic } from '../../../model/traffic.ts';
 import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
 
@@ -40,13 +40,13 @@ export const defineStage = (
   desiredTraffic: () => null,
   intent: () => null,
   watchedStage: () => null,
-  waitingFor: (rollout) => describeWriteWait(rollout),
+  waitingFor: (rollout) => describeWaitForApiWrite(rollout),
   deadlineMs: () => DEFAULT_STAGE_TIMEOUT_MS,
   onFailure: 'roll-back',
   ...overrides,
 });
 
-export const describeWriteWait = ({ stage: { write, trouble } }: Rollout): string | null => {
+export const describeWaitForApiWrite = ({ stage: { write, trouble } }: Rollout): string | null => {
   if (write.kind === 'done') return null;
   return `the API server to accept the change${trouble === null ? '' : ` (${trouble})`}`;
 };
@@ -79,10 +79,10 @@ const needsStickyCookie = ({ plan, committedAt, undoes }: Rollout, canaryWeight:
 export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints, mirror: BasisPoints = 0): Traffic => {
   const { plan, step, undoes } = rollout;
   return {
-    ...toWeightOnlyTraffic(canaryWeight),
+    ...buildTrafficSplitFromWeight(canaryWeight),
     mirror,
     cohort:
-      undoes || (hasMatchCohort(plan.target) && plan.steps[step]?.match !== true)
+      undoes || (routesUsersByHeaderOrCookie(plan.target) && plan.steps[step]?.match !== true)
         ? null
         : (plan.target.preview?.cohort ?? null),
     ...(needsStickyCookie(rollout, canaryWeight) && { sticky: true }),
@@ -94,7 +94,7 @@ export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints,
  * router has nothing more to report.
  */
 export const describeRouterStatusWait = (rollout: Rollout): string | null => {
-  const writeWait = describeWriteWait(rollout);
+  const writeWait = describeWaitForApiWrite(rollout);
   if (writeWait !== null) return writeWait;
   const observation = findFreshObservation(rollout);
   if (observation === null) return 'the status of the route';
@@ -170,7 +170,7 @@ export const describeWorkloadWait = (rollout: Rollout, fallbackText: string): st
 };
 
 export const describeWriteOrWorkloadWait = (rollout: Rollout): string | null =>
-  describeWriteWait(rollout) ?? describeWorkloadWait(rollout, 'the status of the workload');
+  describeWaitForApiWrite(rollout) ?? describeWorkloadWait(rollout, 'the status of the workload');
 
 /**
  * True if the canary has its own HorizontalPodAutoscaler. Its minimum must then follow each step's needs, however many

@@ -59,7 +59,7 @@ const canStartChecks = ({ stage, checks, paused }: Rollout): boolean =>
   stage.name === 'workflows' || (hasStageFlag(stage, 'holdsStep') && !(checks && paused !== null));
 
 /** Records in the rollout's state that the workflow and Job checks which must start now have been requested. */
-export const withDueChecksRequested = (rollout: Rollout, now: Ms): Rollout => {
+export const withDueChecksMarkedAsRequested = (rollout: Rollout, now: Ms): Rollout => {
   if (!canStartChecks(rollout)) return rollout;
   const dueChecks = listRequiredChecks(rollout).filter(
     (plannedCheck) => findRequestedCheck(rollout, plannedCheck) === null,

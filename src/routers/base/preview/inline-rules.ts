@@ -8,11 +8,11 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
-import { findCohortService, hasMatchCohort } from '../../../model/cohort.ts';
+import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '../../../model/cohort.ts';
 import type { Target } from '../../../model/plan.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { ok, problem } from '../../../util/units.ts';
-import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.ts';
+import { buildPreviewUnsupportedFinding, isRouteAnnotatedByThisRollout } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';
 import {
   applyPendingPatches,
@@ -28,7 +28,7 @@ interface RouteWithPreviewRules {
   readonly rules: readonly PreviewRule[];
 }
 
-const buildRetargetRulesOperations = (
+const buildOperationsPointingRulesAtService = (
   rules: readonly PreviewRule[],
   service: string,
   isDeferred = false,
@@ -46,9 +46,14 @@ const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: str
  */
 export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAdapter): TrafficRouter => {
   const readPreviewRules = (object: KubeObject, target: Target): readonly PreviewRule[] =>
-    adapter.listRules(object, target.service ?? '', findCohortService(target) ?? '', target.preview?.cohort);
+    adapter.listRules(
+      object,
+      target.service ?? '',
+      findServiceForHeaderOrCookieRoute(target) ?? '',
+      target.preview?.cohort,
+    );
   const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] => {
-    if (findCohortService(target) === null || target.service === null) return [];
+    if (findServiceForHeaderOrCookieRoute(target) === null || target.service === null) return [];
     return listExistingRoutes(cache, target).map((route) => ({
       ...route,
       rules: readPreviewRules(route.object, target),
@@ -78,7 +83,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     for (const route of readRoutes(cache, target)) {
       const guards = [buildFencingTokenTest(route.ref, guard.wayBack)];
       const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
-      const operations = buildRetargetRulesOperations(patchedRules, target.service ?? '', isDeferred);
+      const operations = buildOperationsPointingRulesAtService(patchedRules, target.service ?? '', isDeferred);
       requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
     }
     return requests;
@@ -92,7 +97,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       const { preview, service } = target;
       if (original !== undefined || preview === undefined || service === null) return findings;
       for (const { ref, object } of readRoutes(cache, target)) {
-        if (isClaimedByRollout({ object }, target)) continue;
+        if (isRouteAnnotatedByThisRollout({ object }, target)) continue;
         const insertion = adapter.open(object, service, service, preview.cohort);
         if (!insertion.ok) findings.push(buildPreviewUnsupportedFinding(ref, insertion.problem, preview.cohort));
       }
@@ -100,7 +105,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     },
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(cache, target, original);
-      const previewService = findCohortService(target);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = readRoutes(cache, target).every((route) => doesPreviewTargetService(route, previewService));
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
@@ -108,11 +113,11 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
       const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
-      const previewService = findCohortService(target);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // When routing by the `match` input ends, its rules are removed instead of being pointed at stable. Otherwise the
       // matching users would be excluded from the weighted split.
-      if (desiredTraffic.cohort === null && hasMatchCohort(target))
+      if (desiredTraffic.cohort === null && routesUsersByHeaderOrCookie(target))
         return ok(addPreviewRuleRemoval(weightRequests.value, cache, target, guard));
       const cohort =
         desiredTraffic.cohort ??
@@ -130,7 +135,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
         }
         const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
         const desiredService = desiredTraffic.cohort === null ? service : previewService;
-        const operations = buildRetargetRulesOperations(patchedRules, desiredService);
+        const operations = buildOperationsPointingRulesAtService(patchedRules, desiredService);
         requests = mergeOperationsIntoPatch(requests, ref, guards, operations);
       }
       return ok(requests);
@@ -153,7 +158,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
     },
     verify: (cache, target, desiredTraffic, original) => {
-      const previewService = findCohortService(target);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
       const pendingRoute = readRoutes(cache, target).find(
         (route) => previewService !== null && !doesPreviewTargetService(route, previewService),
       );

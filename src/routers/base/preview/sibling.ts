@@ -8,8 +8,8 @@ import {
   type PatchOperation,
 } from '../../../kube/objects/json-patch.ts';
 import {
-  buildManagedCreateRequest,
-  buildManagedDeleteRequest,
+  buildTemporaryObjectCreateRequest,
+  buildTemporaryObjectDeleteRequest,
   isCreatedByRollout,
   MANAGED_BY_LABEL,
   MANAGED_BY_VALUE,
@@ -26,13 +26,13 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
-import { buildAnnotationsForCopy } from '../../../kube/objects/tracking.ts';
-import { findCohortService, hasMatchCohort } from '../../../model/cohort.ts';
+import { buildAnnotationsForCanaryObject } from '../../../kube/objects/tracking.ts';
+import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '../../../model/cohort.ts';
 import type { Target } from '../../../model/plan.ts';
 import type { Cohort, Verification } from '../../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
-import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.ts';
+import { buildPreviewUnsupportedFinding, isRouteAnnotatedByThisRollout } from '../findings.ts';
 import { buildFencingTokenTest } from '../patches.ts';
 import { readUserRoute, type SiblingPair } from '../sibling/copies.ts';
 import { selectWeakestVerification } from '../status.ts';
@@ -64,12 +64,12 @@ const findPreviewAdapter = (adapters: readonly PreviewRouteAdapter[], ref: Objec
  * Pairs each of the user's routes with its preview route. Returns an empty list if the rollout needs no preview routes,
  * as when the preview uses the canary's own pods.
  */
-const listPreviewPairs = (
+const listRoutesWithPreviewRoutes = (
   adapters: readonly PreviewRouteAdapter[],
   cache: ObjectCache,
   target: Target,
 ): readonly PreviewPair[] => {
-  if (findCohortService(target) === null) return [];
+  if (findServiceForHeaderOrCookieRoute(target) === null) return [];
   const pairs: PreviewPair[] = [];
   for (const ref of target.routes) {
     const adapter = findPreviewAdapter(adapters, ref);
@@ -108,7 +108,7 @@ const hasPreviewCondition = ({ adapter, copy }: PreviewPair): boolean =>
   adapter.conditionAnnotation === undefined || copy?.metadata.annotations?.[adapter.conditionAnnotation] !== undefined;
 
 /** Builds a patch that points the preview route at a Service, regardless of its current backend. */
-const buildRetargetPreviewPatch = (
+const buildPatchPointingPreviewAtService = (
   { adapter, copyRef }: PreviewPair,
   copy: KubeObject,
   service: string,
@@ -139,22 +139,28 @@ const planPreviewRoute = (
     if (!hasPreviewCondition(pair)) return problem(`${formatObjectRef(copyRef)} lost its match condition`);
     if (doesPreviewTargetService(pair, to)) return ok([]);
     const conditionTests = buildConditionAnnotationTests(pair, copy.metadata.annotations);
-    return ok([buildRetargetPreviewPatch(pair, copy, to, guard.holder, conditionTests)]);
+    return ok([buildPatchPointingPreviewAtService(pair, copy, to, guard.holder, conditionTests)]);
   }
   if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
   const content = adapter.copy(userRoute, service, cohort);
   if (!content.ok) return problem(`${formatObjectRef(ref)}: ${content.problem}`);
   // The annotations are copied because they select the controller and configure authentication, such as Kong's plugins.
-  const createRequest = buildManagedCreateRequest(
+  const createRequest = buildTemporaryObjectCreateRequest(
     copyRef,
-    { annotations: buildAnnotationsForCopy(userRoute), ...content.value },
+    { annotations: buildAnnotationsForCanaryObject(userRoute), ...content.value },
     target,
     guard,
   );
   const conditionTests = buildConditionAnnotationTests(pair, content.value.annotations);
   return ok([
     createRequest,
-    buildRetargetPreviewPatch(pair, { ...userRoute, ...content.value.fields }, to, guard.holder, conditionTests),
+    buildPatchPointingPreviewAtService(
+      pair,
+      { ...userRoute, ...content.value.fields },
+      to,
+      guard.holder,
+      conditionTests,
+    ),
   ]);
 };
 
@@ -188,7 +194,7 @@ const checkPreviewSupport = (
     const adapter = findPreviewAdapter(adapters, ref);
     if (adapter === null) return [buildPreviewUnsupportedFinding(ref, `${ref.kind} cannot match on headers`, cohort)];
     const object = getCachedObject(cache, ref);
-    if (object === null || isClaimedByRollout({ object }, target)) return [];
+    if (object === null || isRouteAnnotatedByThisRollout({ object }, target)) return [];
     const content = adapter.copy(object, target.service ?? '', cohort);
     if (!content.ok) return [buildPreviewUnsupportedFinding(ref, content.problem, cohort)];
     const reason = adapter.describeObstacle?.(readUserRoute(cache, ref, object), cohort) ?? null;
@@ -198,15 +204,15 @@ const checkPreviewSupport = (
 /** Adds previews to a router by creating a preview route next to each of the user's routes. */
 export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly PreviewRouteAdapter[]): TrafficRouter => {
   const listPairs = (cache: ObjectCache, target: Target): readonly PreviewPair[] =>
-    listPreviewPairs(adapters, cache, target);
+    listRoutesWithPreviewRoutes(adapters, cache, target);
   const listPreviewRouteRefs = (target: Target): readonly ObjectRef[] => {
-    if (findCohortService(target) === null) return [];
+    if (findServiceForHeaderOrCookieRoute(target) === null) return [];
     return target.routes
       .filter((ref) => findPreviewAdapter(adapters, ref) !== null)
       .map((ref) => buildPreviewRouteRef(ref, target.service));
   };
   const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[] =>
-    listPreviewRouteRefs(target).flatMap((ref) => buildManagedDeleteRequest(cache, ref, guard) ?? []);
+    listPreviewRouteRefs(target).flatMap((ref) => buildTemporaryObjectDeleteRequest(cache, ref, guard) ?? []);
   /**
    * Builds the patches that point the preview routes back at stable. Like every rollback patch, they test the
    * annotation that allows a rollback.
@@ -223,7 +229,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     for (const pair of listPairs(cache, target)) {
       if (pair.copy === null || !isCreatedByRollout(pair.copy, guard)) continue;
       if (isDeferred || !doesPreviewTargetService(pair, service))
-        requests.push(buildRetargetPreviewPatch(pair, pair.copy, service, guard.wayBack));
+        requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.wayBack));
     }
     return requests;
   };
@@ -251,7 +257,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     },
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(cache, target, original);
-      const previewService = findCohortService(target);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = listPairs(cache, target).every(
         (pair) => doesPreviewTargetService(pair, previewService) && hasPreviewCondition(pair),
@@ -261,17 +267,17 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
       const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
-      const previewService = findCohortService(target);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // When routing by the `match` input ends, its route is deleted instead of being pointed at stable. Otherwise the
       // matching users would be excluded from the weighted split.
-      if (desiredTraffic.cohort === null && hasMatchCohort(target))
+      if (desiredTraffic.cohort === null && routesUsersByHeaderOrCookie(target))
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
       if (desiredTraffic.cohort === null) {
         const disableRequests: WriteRequest[] = [];
         for (const pair of listPairs(cache, target)) {
           if (pair.copy !== null && !doesPreviewTargetService(pair, service))
-            disableRequests.push(buildRetargetPreviewPatch(pair, pair.copy, service, guard.holder));
+            disableRequests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.holder));
         }
         return ok([...disableRequests, ...weightRequests.value]);
       }
@@ -302,7 +308,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     ],
     verify: (cache, target, desiredTraffic, original) => {
       const weightVerification = router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
-      const previewService = findCohortService(target);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
       if (desiredTraffic.cohort === null || previewService === null) return weightVerification;
       const verifications = listPairs(cache, target).flatMap((pair) => verifyPreviewRoute(pair, previewService) ?? []);
       return selectWeakestVerification([...verifications, weightVerification]) ?? weightVerification;

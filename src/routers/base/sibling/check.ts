@@ -8,12 +8,12 @@ import {
   buildNoStableBackendFinding,
   checkRouteMetadata,
   createRouteFinding,
-  isClaimedByRollout,
+  isRouteAnnotatedByThisRollout,
 } from '../findings.ts';
 import type { SiblingRouteAdapter, TargetWithServices, UserRoute } from './adapter.ts';
 import {
   listAddedRouteLocations,
-  listSiblingPairs,
+  listRoutesWithCanaryCopies,
   readUserRoute,
   type SiblingPair,
   toTargetWithServices,
@@ -45,7 +45,7 @@ const checkRouteDuringRollout = (
   );
 
 /** Checks that each of the rollout's routes can be split by creating a copy of it for the canary. */
-export const checkSiblingRoutes = (
+export const checkRoutesForCanaryCopies = (
   cache: ObjectCache,
   target: Target,
   adapter: SiblingRouteAdapter,
@@ -57,13 +57,13 @@ export const checkSiblingRoutes = (
       createRouteFinding('route-needs-service', { ref }, ' needs a Service that selects the stable pods'),
     );
   const findings: Finding[] = [];
-  for (const pair of listSiblingPairs(cache, target, adapter)) {
+  for (const pair of listRoutesWithCanaryCopies(cache, target, adapter)) {
     if (pair.userRoute === null) {
       findings.push(createRouteFinding('route-missing', pair, ' does not exist'));
       continue;
     }
     const route = readUserRoute(cache, pair.ref, pair.userRoute);
-    const isRolloutStarted = isClaimedByRollout(route, target);
+    const isRolloutStarted = isRouteAnnotatedByThisRollout(route, target);
     findings.push(...checkRouteMetadata(route), ...adapter.check(route, targetWithServices, isRolloutStarted));
     if (!isRolloutStarted) findings.push(...checkRouteBeforeRollout(route, targetWithServices, adapter));
     else if (original !== undefined)

@@ -17,7 +17,7 @@ import {
   type PatchOperation,
 } from '../../../kube/objects/json-patch.ts';
 import {
-  buildManagedCreateRequest,
+  buildTemporaryObjectCreateRequest,
   isCreatedByRollout,
   MANAGED_BY_LABEL,
   MANAGED_BY_VALUE,
@@ -83,7 +83,7 @@ export const listCanaryCopyRefs = (target: Target, adapter: SiblingRouteAdapter)
   return target.routes.map((ref) => buildCanaryCopyRef(ref, targetWithServices, adapter));
 };
 
-export const listSiblingPairs = (
+export const listRoutesWithCanaryCopies = (
   cache: ObjectCache,
   target: Target,
   adapter: SiblingRouteAdapter,
@@ -100,13 +100,13 @@ export const listSiblingPairs = (
  * Lists the user's routes, each paired with the canary's copy of it, if this rollout created that copy. An unrelated
  * object that happens to have the copy's name is left out, so that it is never written.
  */
-export const listOwnedSiblingPairs = (
+export const listRoutesWithOwnedCanaryCopies = (
   cache: ObjectCache,
   target: Target,
   adapter: SiblingRouteAdapter,
   guard: FencingGuard,
 ): readonly PairWithCopy[] =>
-  listSiblingPairs(cache, target, adapter).filter(
+  listRoutesWithCanaryCopies(cache, target, adapter).filter(
     (pair): pair is PairWithCopy => pair.copy !== null && isCreatedByRollout(pair.copy, guard),
   );
 
@@ -163,7 +163,7 @@ export const describeControllerMismatch = (
   return `${formatObjectRef(copyRef)}: ${sharedField.text} is ${copyValue}, but ${userValue} in ${formatObjectRef(ref)}. A different controller may serve it`;
 };
 
-const findMissingLocation = (
+const findMissingRouteLocation = (
   locations: readonly RouteLocation[],
   expectedLocations: readonly RouteLocation[],
 ): RouteLocation | null =>
@@ -185,13 +185,13 @@ export const describeOutsideRouteEdit = (
   const locations = adapter.findLocations(userRoute, namespace, service);
   if (!locations.ok) return `${formatObjectRef(ref)}: ${locations.problem}`;
   const originalLocations = original === undefined ? locations.value : parseSavedRouteLocations(original, ref);
-  const missingInRoute = findMissingLocation(locations.value, originalLocations);
+  const missingInRoute = findMissingRouteLocation(locations.value, originalLocations);
   if (missingInRoute !== null)
     return `${formatObjectRef(ref)}: ${missingInRoute.text} no longer routes to Service ${service}`;
   if (copy === null) return null;
   const copyLocations = adapter.findLocations(copy, namespace, canaryService);
   if (!copyLocations.ok) return `${formatObjectRef(copyRef)}: ${copyLocations.problem}`;
-  const missingInCopy = findMissingLocation(copyLocations.value, originalLocations);
+  const missingInCopy = findMissingRouteLocation(copyLocations.value, originalLocations);
   if (missingInCopy !== null)
     return `${formatObjectRef(copyRef)}: ${missingInCopy.text} no longer routes to Service ${canaryService}`;
   return describeControllerMismatch(pair, adapter);
@@ -224,7 +224,7 @@ export const readCanaryCopyWeight = (
 };
 
 /** Builds a JSON Patch test of a field's current value, or of its absence. */
-const buildCurrentValueTest = (copy: KubeObject, pointer: string): PatchOperation => {
+const buildPatchTestForCurrentValue = (copy: KubeObject, pointer: string): PatchOperation => {
   const value = getValueAtPointer(copy, pointer);
   return value === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, value as Json);
 };
@@ -233,7 +233,7 @@ const buildCurrentValueTest = (copy: KubeObject, pointer: string): PatchOperatio
  * Builds JSON Patch tests that the canary's copy of a route still selects the same controller as the user's route, for
  * example by ingress class. Otherwise an unknown controller could apply the copy's weight.
  */
-const buildSharedFieldTests = (
+const buildSameControllerPatchTests = (
   userRoute: KubeObject | null,
   adapter: SiblingRouteAdapter,
   share: BasisPoints,
@@ -249,14 +249,14 @@ const buildSharedFieldTests = (
  * The copy gets the annotation that allows a rollback only if the user's route still has it. The promotion removes that
  * annotation.
  */
-const buildCreateCopyRequest = (
+const buildCanaryRouteCreateRequest = (
   pair: SiblingPair,
   userRoute: KubeObject,
   target: TargetWithServices,
   adapter: SiblingRouteAdapter,
   guard: FencingGuard,
 ): WriteRequest => {
-  const request = buildManagedCreateRequest(pair.copyRef, adapter.copy(userRoute, target), target, guard);
+  const request = buildTemporaryObjectCreateRequest(pair.copyRef, adapter.copy(userRoute, target), target, guard);
   const operations = adapter
     .write(0)
     .filter(([, value]) => value !== null)
@@ -287,13 +287,13 @@ export const planCanaryCopyWeight = (
   const { ref, userRoute, copyRef, copy } = pair;
   if (copy === null) {
     if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
-    const createRequest = buildCreateCopyRequest(pair, userRoute, target, adapter, guard);
+    const createRequest = buildCanaryRouteCreateRequest(pair, userRoute, target, adapter, guard);
     if (share === 0) return ok([createRequest]);
     const initialFields = new Map(adapter.write(0));
     const weightOperations = [
       buildFencingTokenTest(copyRef, guard.holder),
       buildTestOperation(adapter.weightAt, adapter.zeroWeight),
-      ...buildSharedFieldTests(userRoute, adapter, share),
+      ...buildSameControllerPatchTests(userRoute, adapter, share),
       ...buildSetFieldOperations(
         adapter.write(share).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
       ),
@@ -307,8 +307,8 @@ export const planCanaryCopyWeight = (
   const operations = [
     buildTestOperation('/metadata/uid', copy.metadata.uid ?? ''),
     buildFencingTokenTest(copyRef, guard.holder),
-    ...buildSharedFieldTests(userRoute, adapter, share),
-    ...changes.map(([pointer]) => buildCurrentValueTest(copy, pointer)),
+    ...buildSameControllerPatchTests(userRoute, adapter, share),
+    ...changes.map(([pointer]) => buildPatchTestForCurrentValue(copy, pointer)),
     ...buildSetFieldOperations(changes),
   ];
   return ok([buildJsonPatchRequest(copyRef, operations)]);
@@ -318,7 +318,7 @@ export const planCanaryCopyWeight = (
  * Builds a patch that sets the weight in the canary's copy of a route to 0, whatever the current weight is and
  * whichever run holds the lock.
  */
-export const buildCopyRollbackPatch = (
+export const buildCanaryRouteRollbackPatch = (
   { copyRef }: PairWithCopy,
   adapter: SiblingRouteAdapter,
   { wayBack }: FencingGuard,

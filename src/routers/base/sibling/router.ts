@@ -1,5 +1,9 @@
 import type { Finding } from '../../../findings/finding.ts';
-import { buildManagedDeleteRequest, MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/managed.ts';
+import {
+  buildTemporaryObjectDeleteRequest,
+  MANAGED_BY_LABEL,
+  MANAGED_BY_VALUE,
+} from '../../../kube/objects/managed.ts';
 import {
   formatObjectRef,
   getApiGroup,
@@ -11,21 +15,21 @@ import {
 } from '../../../kube/objects/objects.ts';
 import { specMentionsService } from '../../../kube/objects/service-host.ts';
 import type { Target } from '../../../model/plan.ts';
-import { type RouterCapabilities, type Traffic, toWeightOnlyTraffic } from '../../../model/traffic.ts';
+import { buildTrafficSplitFromWeight, type RouterCapabilities, type Traffic } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
 import { listRouteKindPermissions, matchesGroupAndKind, toRouteRef, type UnsplittableKindAdapter } from '../kinds.ts';
 import type { SiblingRouteAdapter } from './adapter.ts';
-import { checkSiblingRoutes } from './check.ts';
+import { checkRoutesForCanaryCopies } from './check.ts';
 import {
-  buildCopyRollbackPatch,
+  buildCanaryRouteRollbackPatch,
   buildSameKindListRef,
   describeControllerMismatch,
   describeOutsideRouteEdit,
   listCanaryCopyRefs,
-  listOwnedSiblingPairs,
-  listSiblingPairs,
+  listRoutesWithCanaryCopies,
+  listRoutesWithOwnedCanaryCopies,
   planCanaryCopyWeight,
   readCanaryCopyWeight,
   type SiblingPair,
@@ -87,7 +91,7 @@ const isDetectableRouteToService = (
   return locations.ok && locations.value.length > 0;
 };
 
-const describeUnsupportedTraffic = (
+const describeUnsupportedTrafficSplit = (
   { canary, cohort, mirror }: Traffic,
   { parts }: SiblingRouteAdapter,
 ): string | null => {
@@ -154,10 +158,10 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       const [firstRoute] = target.routes;
       return adapter.readsSiblings && firstRoute !== undefined ? [...refs, buildSameKindListRef(firstRoute)] : refs;
     },
-    check: (cache, target, original) => checkSiblingRoutes(cache, target, adapter, original),
+    check: (cache, target, original) => checkRoutesForCanaryCopies(cache, target, adapter, original),
     recordOriginal: (cache, target) =>
       Object.fromEntries(
-        listSiblingPairs(cache, target, adapter).map(({ ref, userRoute }) => {
+        listRoutesWithCanaryCopies(cache, target, adapter).map(({ ref, userRoute }) => {
           const locations =
             userRoute === null ? null : adapter.findLocations(userRoute, target.namespace, target.service ?? '');
           return [toCacheKey(ref), serializeRouteLocations(locations?.ok === true ? locations.value : [])];
@@ -166,21 +170,21 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
     readTraffic: (cache, target, original) => {
       const targetWithServices = toTargetWithServices(target);
       if (targetWithServices === null) return problem(NO_SERVICE_REASON);
-      const pairs = listSiblingPairs(cache, target, adapter);
+      const pairs = listRoutesWithCanaryCopies(cache, target, adapter);
       for (const pair of pairs) {
         const edit = describeOutsideRouteEdit(pair, targetWithServices, adapter, original);
         if (edit !== null) return problem(edit);
       }
       const share = readCommonCanaryWeight(pairs, adapter);
-      return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
+      return share.ok ? ok(buildTrafficSplitFromWeight(share.value)) : share;
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
       const targetWithServices = toTargetWithServices(target);
       if (targetWithServices === null) return problem(NO_SERVICE_REASON);
-      const unsupportedReason = describeUnsupportedTraffic(desiredTraffic, adapter);
+      const unsupportedReason = describeUnsupportedTrafficSplit(desiredTraffic, adapter);
       if (unsupportedReason !== null) return problem(unsupportedReason);
       const requests: WriteRequest[] = [];
-      for (const pair of listSiblingPairs(cache, target, adapter)) {
+      for (const pair of listRoutesWithCanaryCopies(cache, target, adapter)) {
         // Outside edits to the routes do not block a change to weight 0, because the canary then gets no traffic
         // whatever the routes contain.
         const edit =
@@ -193,15 +197,17 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       return ok(requests);
     },
     planRollback: (cache, target, guard) =>
-      listOwnedSiblingPairs(cache, target, adapter, guard)
+      listRoutesWithOwnedCanaryCopies(cache, target, adapter, guard)
         .filter(({ copy }) => adapter.read(copy) !== 0)
-        .map((pair) => buildCopyRollbackPatch(pair, adapter, guard)),
+        .map((pair) => buildCanaryRouteRollbackPatch(pair, adapter, guard)),
     planDeferredRollback: (cache, target, guard) =>
-      listOwnedSiblingPairs(cache, target, adapter, guard).map((pair) => buildCopyRollbackPatch(pair, adapter, guard)),
+      listRoutesWithOwnedCanaryCopies(cache, target, adapter, guard).map((pair) =>
+        buildCanaryRouteRollbackPatch(pair, adapter, guard),
+      ),
     restore: (cache, target, _original, guard) =>
-      listCopyRefs(target).flatMap((ref) => buildManagedDeleteRequest(cache, ref, guard) ?? []),
+      listCopyRefs(target).flatMap((ref) => buildTemporaryObjectDeleteRequest(cache, ref, guard) ?? []),
     verify: (cache, target, desiredTraffic) => {
-      const pairs = listSiblingPairs(cache, target, adapter);
+      const pairs = listRoutesWithCanaryCopies(cache, target, adapter);
       for (const pair of pairs) {
         const mismatch = describeControllerMismatch(pair, adapter);
         if (mismatch !== null) return { kind: 'refused', code: 'route-changed', reason: mismatch };

@@ -10,7 +10,7 @@
 import type { Finding } from '../../../findings/finding.ts';
 import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { buildCohortCookiePattern } from '../../../model/cohort-text.ts';
+import { buildCookieHeaderRegex } from '../../../model/cohort-text.ts';
 import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
@@ -63,7 +63,7 @@ export interface CookieRuleFormat {
 const VERSIONS: readonly StickyVersion[] = ['canary', 'stable'];
 
 const buildVersionCookiePattern = ({ cookie }: StickyRoute, version: StickyVersion, shouldPin: boolean): string =>
-  buildCohortCookiePattern({ kind: 'cookie', name: cookie.name, value: shouldPin ? version : `${version}-released` });
+  buildCookieHeaderRegex({ kind: 'cookie', name: cookie.name, value: shouldPin ? version : `${version}-released` });
 
 const formatSetCookieHeader = ({ cookie }: StickyRoute, version: StickyVersion): string =>
   `${cookie.name}=${version}; Path=/; Max-Age=${cookie.maxAge}; HttpOnly`;
@@ -117,7 +117,7 @@ const readWeightedRules = (
   return rules.ok ? rules.value.filter(({ backends }) => backends[0]?.at.startsWith(`/spec/${format.list}/`)) : [];
 };
 
-const listStableSourceRules = (format: CookieRuleFormat, route: StickyRoute): readonly SourceRule[] =>
+const listUserRulesWithStableBackend = (format: CookieRuleFormat, route: StickyRoute): readonly SourceRule[] =>
   readWeightedRules(format, withoutCookieRules(format, route), route)
     .filter(hasStableBackend)
     .map((rule) => ({ rule, fields: listSpecRules(format, route)[rule.index] ?? {} }));
@@ -128,9 +128,9 @@ type SplitRule = SourceRule & Readonly<Record<StickyVersion, Backend>>;
  * Lists the rules that have both a stable and a canary backend. A rule that was added during the rollout has no canary
  * backend, and stays on stable.
  */
-const listSplitRules = (format: CookieRuleFormat, route: StickyRoute): readonly SplitRule[] => {
+const listRulesWithStableAndCanary = (format: CookieRuleFormat, route: StickyRoute): readonly SplitRule[] => {
   const splitRules: SplitRule[] = [];
-  for (const source of listStableSourceRules(format, route)) {
+  for (const source of listUserRulesWithStableBackend(format, route)) {
     const [pair] = pairStableAndCanaryBackends(source.rule).pairs;
     if (pair?.canary) splitRules.push({ ...source, stable: pair.stable, canary: pair.canary });
   }
@@ -187,7 +187,7 @@ type IndexedRule = readonly [index: number, rule: Json];
  * Builds the rules that match the sticky session cookie, each with the index that it will have in the route, in
  * ascending order.
  */
-const buildIndexedCookieRules = (
+const buildCookieRulesWithIndexes = (
   format: CookieRuleFormat,
   route: StickyRoute,
   shouldPin: boolean,
@@ -195,7 +195,7 @@ const buildIndexedCookieRules = (
   const existingRules = listCookieRules(format, route);
   const toIndexWithoutCookieRules = (index: number): number =>
     index - existingRules.filter((copy) => copy.index < index).length;
-  return listSplitRules(format, route).flatMap((split, splitIndex) => {
+  return listRulesWithStableAndCanary(format, route).flatMap((split, splitIndex) => {
     const start = toIndexWithoutCookieRules(
       format.position === 'before' ? split.rule.index : listSpecRules(format, route).length,
     );
@@ -215,12 +215,12 @@ const buildStickySessionOperations = (
   route: StickyRoute,
   shouldPin: boolean,
 ): readonly PatchOperation[] => {
-  const cookieOperations = listSplitRules(format, route).flatMap((split) =>
+  const cookieOperations = listRulesWithStableAndCanary(format, route).flatMap((split) =>
     VERSIONS.flatMap((version) =>
       buildSetCookieOperations(format, route, split[version], shouldPin ? formatSetCookieHeader(route, version) : null),
     ),
   );
-  const desiredRules = buildIndexedCookieRules(format, route, shouldPin);
+  const desiredRules = buildCookieRulesWithIndexes(format, route, shouldPin);
   const existingRules = listCookieRules(format, route).map(({ index, fields }) => [index, fields]);
   if (toCanonicalJson(desiredRules) === toCanonicalJson(existingRules)) return cookieOperations;
   const addOperations = desiredRules.map(([index, rule]) => buildAddOperation(`/spec/${format.list}/${index}`, rule));
@@ -248,8 +248,8 @@ const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute
       return [...backends.flatMap(({ identity }) => identity), buildAddOperation(pointer, JSON.parse(disabledMatches))];
     });
 
-const isRouteFullyPinned = (format: CookieRuleFormat, route: StickyRoute): boolean => {
-  const splits = listSplitRules(format, route);
+const hasStickySessionsOnAllRules = (format: CookieRuleFormat, route: StickyRoute): boolean => {
+  const splits = listRulesWithStableAndCanary(format, route);
   const isVersionPinned = (version: StickyVersion): boolean =>
     listCookieRules(format, route).filter((copy) => copy.pins && copy.version === version).length === splits.length &&
     splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(route, version)));
@@ -288,7 +288,7 @@ const checkRuleSupportsStickiness = (
 export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapter => ({
   kinds: format.kinds,
   check: (route) => {
-    const sources = listStableSourceRules(format, route);
+    const sources = listUserRulesWithStableBackend(format, route);
     return [
       ...format.check(route, sources),
       ...sources.flatMap((source) => checkRuleSupportsStickiness(format, route, source)),
@@ -299,12 +299,12 @@ export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapte
     listCookieRules(format, route)
       .filter(({ pins }) => pins)
       .map(({ version }) => version),
-  isPinned: (route) => isRouteFullyPinned(format, route),
+  isPinned: (route) => hasStickySessionsOnAllRules(format, route),
   write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
   release: (route) => buildUnpinCanaryOperations(format, route),
   remove: (route) => buildRemoveStickinessOperations(format, route),
   listWrittenFields: (route) => [
-    ...listStableSourceRules(format, route).flatMap(({ rule }) =>
+    ...listUserRulesWithStableBackend(format, route).flatMap(({ rule }) =>
       listBackendsByRole(rule, 'stable').map((backend) => `${format.backendField(rule, backend)}.${format.headers}`),
     ),
     format.formatFieldPath(route),

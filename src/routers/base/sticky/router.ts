@@ -6,7 +6,7 @@ import type { Traffic } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { asRecord } from '../../../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
-import { isClaimedByRollout } from '../findings.ts';
+import { isRouteAnnotatedByThisRollout } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';
 import {
   applyPendingPatches,
@@ -54,7 +54,7 @@ const readStickySessionState = (
 };
 
 /** Adds operations to each route's weight patch, so that no proxy sees new weights with old sticky session settings. */
-const mergeIntoForwardPatches = (
+const mergeStickyOperationsIntoWeightPatches = (
   weightRequests: readonly WriteRequest[],
   routes: readonly StickyRoute[],
   guard: FencingGuard,
@@ -106,7 +106,7 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
     check: (cache, target, original) => {
       const findings = [...router.check(withoutCookieRules(cache, target), target, original)];
       for (const route of listStickyRoutes(cache, target)) {
-        if (!isClaimedByRollout(route, target)) findings.push(...adapter.check(route));
+        if (!isRouteAnnotatedByThisRollout(route, target)) findings.push(...adapter.check(route));
       }
       return findings;
     },
@@ -131,7 +131,7 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
       if (!weightRequests.ok) return weightRequests;
       const routes = listStickyRoutes(cache, target, original);
       return ok(
-        mergeIntoForwardPatches(weightRequests.value, routes, guard, (route) =>
+        mergeStickyOperationsIntoWeightPatches(weightRequests.value, routes, guard, (route) =>
           adapter.write(route, desiredTraffic.sticky === true),
         ),
       );
@@ -154,7 +154,12 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
       ),
     restore: (cache, target, original, guard) => {
       const weightRequests = router.restore(withoutCookieRules(cache, target), target, original, guard);
-      return mergeIntoForwardPatches(weightRequests, listStickyRoutes(cache, target, original), guard, adapter.remove);
+      return mergeStickyOperationsIntoWeightPatches(
+        weightRequests,
+        listStickyRoutes(cache, target, original),
+        guard,
+        adapter.remove,
+      );
     },
     verify: (cache, target, desiredTraffic, original) => {
       const pinning = readStickySessionState(adapter, listStickyRoutes(cache, target), desiredTraffic.canary);

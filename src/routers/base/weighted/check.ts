@@ -8,8 +8,8 @@ import {
   buildNoStableBackendFinding,
   checkRouteMetadata,
   createRouteFinding,
-  isClaimedByOtherRollout,
-  isClaimedByRollout,
+  isRouteAnnotatedByOtherRollout,
+  isRouteAnnotatedByThisRollout,
 } from '../findings.ts';
 import {
   type FindRouteAdapter,
@@ -20,8 +20,8 @@ import {
 } from './adapter.ts';
 import {
   fitsWeightLimits,
-  matchRecordsToRules,
-  parseSavedRuleRecords,
+  matchSavedWeightsToRouteRules,
+  parseSavedRouteWeights,
   recordOriginalRuleWeights,
   supportsOnlyWholePercents,
 } from './record.ts';
@@ -57,7 +57,7 @@ const checkRuleCanBeSplit = (
         `: ${rule.text} has ${rule.backends.length} backends and the limit is ${limits.maxBackends}, so the canary cannot be added`,
       ),
     ];
-  if (otherBackends.length > 0 && isClaimedByOtherRollout(route, target))
+  if (otherBackends.length > 0 && isRouteAnnotatedByOtherRollout(route, target))
     return [
       createRouteFinding(
         'route-used-by-other-rollout',
@@ -160,7 +160,7 @@ const checkRouteDuringRollout = (
   const buildRouteChangedFinding = (rule: RouteRule, text: string): Finding =>
     createRouteFinding('route-changed', route, `: ${rule.text} ${text}`);
   if (original !== undefined) {
-    const { addedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
+    const { addedRules } = matchSavedWeightsToRouteRules(route, parseSavedRouteWeights(original, route));
     return addedRules.map((rule) =>
       buildRouteChangedFinding(rule, 'was added during the rollout. Its traffic stays on stable'),
     );
@@ -193,7 +193,7 @@ export const checkWeightedRoutes = (
     if (adapter === null) return [];
     if (target.service === null || target.canaryService === null)
       return [createRouteFinding('route-needs-service', route.value, ' needs a Service that selects the stable pods')];
-    const isRolloutStarted = isClaimedByRollout(route.value, target);
+    const isRolloutStarted = isRouteAnnotatedByThisRollout(route.value, target);
     const adapterFindings = adapter.check?.(route.value, target, isRolloutStarted) ?? [];
     const commonFindings = isRolloutStarted
       ? checkRouteDuringRollout(route.value, target, original)

@@ -22,7 +22,7 @@ import {
 import { cloneJsonWithChanges } from './entries.ts';
 import {
   classifyOtherBackendWeight,
-  computeBackendPairWeights,
+  computeStableAndCanaryWeights,
   matchOriginalStableWeights,
   recordOriginalRuleWeights,
 } from './record.ts';
@@ -94,7 +94,7 @@ const buildUnchangedRouteTests = ({ object: { metadata } }: WeightedRoute): read
  * Builds one patch with all changes to the route. The patch fails if the spec changed since it was read, or if another
  * run took over the rollout.
  */
-export const buildForwardRoutePatch = (
+export const buildGuardedRoutePatch = (
   route: WeightedRoute,
   adapter: RouteAdapter,
   serviceNames: ServiceNames,
@@ -187,7 +187,7 @@ export const planRuleWeightChange = (
   const listOperations: PatchOperation[] = [];
   const originals = matchOriginalStableWeights(record, listBackendsByRole(rule, 'stable'));
   for (const [index, { stable, canary: canaryBackend }] of pairs.entries()) {
-    const desiredWeights = computeBackendPairWeights(record, originals[index], canary, limits);
+    const desiredWeights = computeStableAndCanaryWeights(record, originals[index], canary, limits);
     const totalWeight = roundWeight(desiredWeights.stable + desiredWeights.canary);
     if (roundWeight(desiredWeights.canary * 10_000) !== roundWeight(canary * totalWeight))
       return problem(`${rule.text} supports only whole percentages`);
@@ -331,7 +331,7 @@ export const withCanaryBackendsAdded = (
     const change = planRuleWeightChange(route, rule, record, { adapter, serviceNames, canary: PLACEHOLDER_WEIGHT });
     if (change.ok) changes.push(change.value);
   }
-  const object = applyPendingPatches(buildForwardRoutePatch(route, adapter, serviceNames, holderToken, changes), route);
+  const object = applyPendingPatches(buildGuardedRoutePatch(route, adapter, serviceNames, holderToken, changes), route);
   const rules = adapter.parseRules(object, serviceNames);
   return rules.ok ? { ...route, object, rules: rules.value } : route;
 };

@@ -15,7 +15,7 @@ import type {
   Weights,
 } from './adapter.ts';
 import {
-  countIncrementsPerWeightUnit,
+  getDecimalWeightMultiplier,
   getWeightResolution,
   hasCanaryBackend,
   hasStableBackend,
@@ -45,7 +45,7 @@ export const recordOriginalRuleWeights = (rule: RouteRule, limits: WeightLimits)
     index: rule.index,
     text: rule.text,
     signature: rule.signature,
-    factor: computeWeightScaleFactor(rule, getWeightResolution(limits), countIncrementsPerWeightUnit(limits)),
+    factor: computeWeightScaleFactor(rule, getWeightResolution(limits), getDecimalWeightMultiplier(limits)),
     stable: listBackendsByRole(rule, 'stable').map((backend) => ({ ...toOriginalWeight(backend), pair: backend.pair })),
     foreign: listBackendsByRole(rule, 'foreign').map((backend) => ({ key: backend.key, ...toOriginalWeight(backend) })),
     form: rule.form,
@@ -71,13 +71,13 @@ export const fitsWeightLimits = ({ factor, stable, foreign }: RuleRecord, { rela
  * Computes the weights of a stable and canary backend pair that give the canary its share of stable's traffic.
  * `original` is stable's weight before the first write.
  */
-export const computeBackendPairWeights = (
+export const computeStableAndCanaryWeights = (
   record: RuleRecord,
   original: OriginalWeight | undefined,
   canary: BasisPoints,
   limits: WeightLimits,
 ): Weights => {
-  const steps = countIncrementsPerWeightUnit(limits);
+  const steps = getDecimalWeightMultiplier(limits);
   const defaultTotal = limits.sum?.total ?? (canary % 100 === 0 ? 100 : getWeightResolution(limits));
   const total = record.factor === null ? defaultTotal : (original?.counts ?? 1) * record.factor;
   const canaryWeight = Math.round((total * steps * canary) / 10_000) / steps;
@@ -129,7 +129,7 @@ const parseOriginalWeight = ({ written, counts }: SavedWeight): OriginalWeight =
 });
 
 /** Parses one saved rule record. Returns null if it is malformed. */
-const parseSavedRuleRecord = (value: unknown): RuleRecord | null => {
+const parseSavedRuleWeights = (value: unknown): RuleRecord | null => {
   const saved: Unvalidated<RuleRecord> = asRecord(value);
   const index = asCount(saved.index);
   const signature = asString(saved.signature);
@@ -153,12 +153,12 @@ const parseSavedRuleRecord = (value: unknown): RuleRecord | null => {
  * Parses the original weights that were saved for each of a route's rules. The saved state comes from the cluster, so
  * malformed entries are dropped.
  */
-export const parseSavedRuleRecords = (
+export const parseSavedRouteWeights = (
   original: Json | undefined,
   { ref }: Pick<WeightedRoute, 'ref'>,
 ): readonly RuleRecord[] =>
   asArray(asRecord(original)[toCacheKey(ref)])
-    .map(parseSavedRuleRecord)
+    .map(parseSavedRuleWeights)
     .filter((record) => record !== null);
 
 export interface RuleMatchResult {
@@ -173,7 +173,10 @@ export interface RuleMatchResult {
  * Matches each rule's saved original weights to a rule in the current route, even if outside edits have moved it. Rules
  * are matched by their match conditions first, and then by having a canary backend.
  */
-export const matchRecordsToRules = (route: WeightedRoute, records: readonly RuleRecord[]): RuleMatchResult => {
+export const matchSavedWeightsToRouteRules = (
+  route: WeightedRoute,
+  records: readonly RuleRecord[],
+): RuleMatchResult => {
   const rulesByRecord = new Map<RuleRecord, RouteRule>();
   const assignMatchingRules = (isMatch: (record: RuleRecord, rule: RouteRule) => boolean): void => {
     for (const record of records.filter((candidate) => !rulesByRecord.has(candidate))) {
@@ -197,7 +200,7 @@ export const matchRecordsToRules = (route: WeightedRoute, records: readonly Rule
 type CanaryShare = BasisPoints | 'absent';
 
 /** Computes the canary's share of traffic from a rule's weights. Returns 'absent' if the rule has no canary backend. */
-const computeCanaryShareOfPairs = (
+const computeCanaryShareFromWeights = (
   rule: RouteRule,
   record: RuleRecord | null,
   pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[],
@@ -242,13 +245,13 @@ const readRuleCanaryShare = (
   const { pairs, strays } = pairStableAndCanaryBackends(rule);
   if (pairs.length === 0) return problem(`${rule.text} lost its backend for Service ${serviceNames.service}`);
   if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
-  const share = computeCanaryShareOfPairs(rule, record, pairs);
+  const share = computeCanaryShareFromWeights(rule, record, pairs);
   if (!share.ok || share.value === 'absent') return share;
   const foreignEdit = describeOtherBackendWeightEdit(rule, record);
   return foreignEdit === null ? share : problem(foreignEdit);
 };
 
-const listRulesWithRecords = (
+const listRulesWithSavedWeights = (
   route: WeightedRoute,
   original: Json | undefined,
 ): readonly { readonly record: RuleRecord | null; readonly rule: RouteRule | null }[] => {
@@ -256,7 +259,7 @@ const listRulesWithRecords = (
     return route.rules
       .filter((rule) => hasStableBackend(rule) || hasCanaryBackend(rule))
       .map((rule) => ({ record: null, rule }));
-  const { recordedRules, copiedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
+  const { recordedRules, copiedRules } = matchSavedWeightsToRouteRules(route, parseSavedRouteWeights(original, route));
   return [...recordedRules, ...copiedRules.map((rule) => ({ record: null, rule }))];
 };
 
@@ -275,7 +278,7 @@ export const readCurrentCanaryShare = (
   const firstRuleByShare = new Map<CanaryShare, string>();
   for (const { route } of routes) {
     const where = formatObjectRef(route.ref);
-    for (const { record, rule } of listRulesWithRecords(route, original)) {
+    for (const { record, rule } of listRulesWithSavedWeights(route, original)) {
       if (rule === null) return problem(`${where}: the rule originally at ${record?.text} was removed`);
       const share = readRuleCanaryShare(rule, record, serviceNames);
       if (!share.ok) return problem(`${where}: ${share.problem}`);

@@ -13,7 +13,7 @@ import {
 } from '../../../kube/objects/objects.ts';
 import { specMentionsService } from '../../../kube/objects/service-host.ts';
 import type { Target } from '../../../model/plan.ts';
-import { type RouterCapabilities, type Traffic, toWeightOnlyTraffic } from '../../../model/traffic.ts';
+import { buildTrafficSplitFromWeight, type RouterCapabilities, type Traffic } from '../../../model/traffic.ts';
 import type { StableService, TrafficRouter } from '../../../ports/traffic-router.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
@@ -28,7 +28,7 @@ import {
 } from './adapter.ts';
 import { checkWeightedRoutes } from './check.ts';
 import {
-  buildForwardRoutePatch,
+  buildGuardedRoutePatch,
   buildRollbackRoutePatch,
   planRuleRollback,
   planRuleWeightChange,
@@ -37,8 +37,8 @@ import {
   withCanaryBackendsAdded,
 } from './patch.ts';
 import {
-  matchRecordsToRules,
-  parseSavedRuleRecords,
+  matchSavedWeightsToRouteRules,
+  parseSavedRouteWeights,
   readCurrentCanaryShare,
   recordOriginalRuleWeights,
   serializeOriginalWeights,
@@ -159,7 +159,7 @@ const listParsableRoutes = (
   return parsedRoutes;
 };
 
-const describeUnsupportedTraffic = (
+const describeUnsupportedTrafficSetting = (
   { canary, cohort, mirror }: Traffic,
   adapters: readonly RouteAdapter[],
 ): string | null => {
@@ -175,8 +175,8 @@ const planRouteWeightChanges = (
   canary: BasisPoints,
   original: Json,
 ): Result<readonly RuleChange[], string> => {
-  const records = parseSavedRuleRecords(original, route);
-  const { recordedRules, copiedRules } = matchRecordsToRules(route, records);
+  const records = parseSavedRouteWeights(original, route);
+  const { recordedRules, copiedRules } = matchSavedWeightsToRouteRules(route, records);
   const [copiedRule] = copiedRules;
   if (records.length === 0) return problem('its original weights are unknown');
   if (copiedRule !== undefined)
@@ -196,7 +196,7 @@ const planRouteRestore = (
   target: Target,
   original: Json,
 ): readonly RuleChange[] => {
-  const { recordedRules, copiedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
+  const { recordedRules, copiedRules } = matchSavedWeightsToRouteRules(route, parseSavedRouteWeights(original, route));
   const context = { adapter, serviceNames: target };
   const changes: RuleChange[] = [];
   for (const { record, rule } of recordedRules) {
@@ -256,10 +256,10 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       const routes = parseAllRoutes(findAdapter, cache, target);
       if (!routes.ok) return routes;
       const share = readCurrentCanaryShare(routes.value, target, original);
-      return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
+      return share.ok ? ok(buildTrafficSplitFromWeight(share.value)) : share;
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
-      const unsupportedReason = describeUnsupportedTraffic(desiredTraffic, adapters);
+      const unsupportedReason = describeUnsupportedTrafficSetting(desiredTraffic, adapters);
       if (unsupportedReason !== null) return problem(unsupportedReason);
       const routes = parseAllRoutes(findAdapter, cache, target);
       if (!routes.ok) return routes;
@@ -267,7 +267,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       for (const { adapter, route } of routes.value) {
         const changes = planRouteWeightChanges({ adapter, route }, target, desiredTraffic.canary, original);
         if (!changes.ok) return problem(`${formatObjectRef(route.ref)}: ${changes.problem}`);
-        requests.push(...buildForwardRoutePatch(route, adapter, target, guard.holder, changes.value));
+        requests.push(...buildGuardedRoutePatch(route, adapter, target, guard.holder, changes.value));
       }
       return ok(requests);
     },
@@ -289,7 +289,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
     restore: (cache, target, original, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route }) => {
         const changes = planRouteRestore({ adapter, route }, target, original);
-        return buildForwardRoutePatch(route, adapter, target, guard.holder, changes);
+        return buildGuardedRoutePatch(route, adapter, target, guard.holder, changes);
       }),
     listUnreadableRoutes: (cache, target) =>
       target.routes.filter((ref) => {

@@ -87,11 +87,11 @@ export const sumBackendWeights = (backends: readonly { readonly weight: number }
   roundWeight(backends.reduce((sum, { weight }) => sum + weight, 0));
 
 /** Returns the number of increments in a weight of 1, such as 100 if weights have two decimal places. */
-export const countIncrementsPerWeightUnit = ({ sum }: WeightLimits): number => 10 ** (sum?.decimals ?? 0);
+export const getDecimalWeightMultiplier = ({ sum }: WeightLimits): number => 10 ** (sum?.decimals ?? 0);
 
 /** Returns the number of equal parts into which the route's weights can divide traffic. */
 export const getWeightResolution = (limits: WeightLimits): number =>
-  limits.sum === undefined ? limits.relative.parts : limits.sum.total * countIncrementsPerWeightUnit(limits);
+  limits.sum === undefined ? limits.relative.parts : limits.sum.total * getDecimalWeightMultiplier(limits);
 
 /**
  * Parses a backend's weight. Returns null if it is not a non-negative number, or has more decimal places than the API

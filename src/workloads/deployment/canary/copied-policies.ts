@@ -7,7 +7,7 @@ import type { CopiedKind } from '../../../model/spec.ts';
 import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { matchesLabelSelector } from '../read/selectors.ts';
 import { asStringMap, omitKeys, parseKubeLabelSelector } from '../read/shape.ts';
-import { type Coverage, computeVersionCoverage, type LabelsByVersion } from './coverage.ts';
+import { type Coverage, findVersionsMatchingLabelPredicate, type LabelsByVersion } from './coverage.ts';
 import { getDestinationRuleCoverage, type ServiceNamesByVersion } from './destination-rules.ts';
 import type { RulesInDirection } from './network-policies.ts';
 import {
@@ -70,11 +70,14 @@ export interface PolicyTargets {
   readonly hosts: ServiceNamesByVersion | null;
 }
 
-const getAttachedPolicyCoverage = (policy: KubeObject, { namespace, pods, hosts }: PolicyTargets): Coverage => {
+const findVersionsCoveredByAttachedPolicy = (
+  policy: KubeObject,
+  { namespace, pods, hosts }: PolicyTargets,
+): Coverage => {
   if (policy.kind === COPIED_RESOURCE_KINDS.CiliumNetworkPolicy.kind) return getCiliumPolicyCoverage(policy, pods);
   const matchLabels = getPolicySelectorLabels(policy);
   if (matchLabels !== null)
-    return computeVersionCoverage(
+    return findVersionsMatchingLabelPredicate(
       (labels) => matchesLabelSelector({ matchLabels, matchExpressions: [] }, labels),
       pods,
     );
@@ -144,7 +147,7 @@ export const buildPolicyCopyRef = (
 };
 
 /** Names the extra NetworkPolicy that allows the canary as a peer wherever the original allows stable. */
-export const buildPeerPolicyRef = (original: KubeObject, namespace: string): ObjectRef =>
+export const buildCanaryPeerNetworkPolicyRef = (original: KubeObject, namespace: string): ObjectRef =>
   createObjectRef(
     COPIED_RESOURCE_KINDS.NetworkPolicy,
     namespace,
@@ -158,14 +161,14 @@ const monitorWatchesNamespace = (monitor: KubeObject, namespace: string): boolea
   return any === true || names.length === 0 || names.includes(namespace);
 };
 
-const getCoverageBySelector = (object: KubeObject, versionLabels: LabelsByVersion | null): Coverage => {
+const findVersionsMatchedBySelector = (object: KubeObject, versionLabels: LabelsByVersion | null): Coverage => {
   const { selector } = asRecord(object['spec']);
   if (versionLabels === null || !isRecord(selector)) return 'neither';
   const labelSelector = parseKubeLabelSelector(selector);
-  return computeVersionCoverage((labels) => matchesLabelSelector(labelSelector, labels), versionLabels);
+  return findVersionsMatchingLabelPredicate((labels) => matchesLabelSelector(labelSelector, labels), versionLabels);
 };
 
-const getCoverageByServiceName = (
+const findVersionMatchedByServiceName = (
   { metadata: { name } }: KubeObject,
   hosts: ServiceNamesByVersion | null,
 ): Coverage => {
@@ -174,26 +177,30 @@ const getCoverageByServiceName = (
 };
 
 /** Returns which versions a policy or monitor applies to: stable, the canary, both or neither. */
-export const getPolicyCoverage = (kind: CopiedKind, object: KubeObject, targets: CoverageTargets): Coverage => {
+export const findVersionsCoveredByPolicy = (
+  kind: CopiedKind,
+  object: KubeObject,
+  targets: CoverageTargets,
+): Coverage => {
   const { namespace, pods, services, hosts } = targets;
   switch (kind) {
     case 'NetworkPolicy':
-      return computeVersionCoverage((labels) => networkPolicySelectsPods(object, labels), pods);
+      return findVersionsMatchingLabelPredicate((labels) => networkPolicySelectsPods(object, labels), pods);
     case 'PodDisruptionBudget':
     case 'PodMonitoring':
-      return getCoverageBySelector(object, pods);
+      return findVersionsMatchedBySelector(object, pods);
     case 'ServiceMonitor':
     case 'VMServiceScrape':
-      return monitorWatchesNamespace(object, namespace) ? getCoverageBySelector(object, services) : 'neither';
+      return monitorWatchesNamespace(object, namespace) ? findVersionsMatchedBySelector(object, services) : 'neither';
     case 'PodMonitor':
     case 'VMPodScrape':
-      return monitorWatchesNamespace(object, namespace) ? getCoverageBySelector(object, pods) : 'neither';
+      return monitorWatchesNamespace(object, namespace) ? findVersionsMatchedBySelector(object, pods) : 'neither';
     case 'DestinationRule':
       return getDestinationRuleCoverage(object, hosts, namespace);
     case 'ApisixUpstream':
-      return getCoverageByServiceName(object, hosts);
+      return findVersionMatchedByServiceName(object, hosts);
     default:
-      return getAttachedPolicyCoverage(object, targets);
+      return findVersionsCoveredByAttachedPolicy(object, targets);
   }
 };
 
@@ -211,7 +218,7 @@ const listSingleVersionPolicies = (
   kind: CopiedKind,
   objects: readonly KubeObject[],
   targets: CoverageTargets,
-): readonly KubeObject[] => objects.filter((object) => getPolicyCoverage(kind, object, targets) === version);
+): readonly KubeObject[] => objects.filter((object) => findVersionsCoveredByPolicy(kind, object, targets) === version);
 
 /**
  * Lists the policies or monitors of one kind that cover only stable and need a copy for the canary.
@@ -237,7 +244,7 @@ export const listPoliciesToCopy = (
   if (kind === 'NetworkPolicy' || isAttachedPolicyKind(kind))
     return stableOnly.filter((object) => !hasCanaryEquivalent(object));
   const isCovered =
-    canaryOnly.length > 0 || objects.some((object) => getPolicyCoverage(kind, object, targets) === 'both');
+    canaryOnly.length > 0 || objects.some((object) => findVersionsCoveredByPolicy(kind, object, targets) === 'both');
   return isCovered ? [] : stableOnly;
 };
 

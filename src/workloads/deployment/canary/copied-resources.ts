@@ -1,6 +1,6 @@
 // Creates and removes the canary's copies of policies, monitors, Services and autoscalers, as listed in the plan.
 import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
-import { buildManagedCreateRequest, isOwnedByThisRun } from '../../../kube/objects/managed.ts';
+import { buildTemporaryObjectCreateRequest, isOwnedByThisRun } from '../../../kube/objects/managed.ts';
 import {
   formatObjectRef,
   getCachedObject,
@@ -18,7 +18,7 @@ import { ok, problem } from '../../../util/units.ts';
 import {
   buildNotLockedError,
   combinePlannedRequests,
-  createPendingProgress,
+  createPendingStageProgress,
   type PlannedRequests,
   PROGRESS_DONE,
   planObjectDeletion,
@@ -42,7 +42,11 @@ export const listCopiedAutoscalerReads = (target: Target): readonly ReadRef[] =>
  * from the saved state, which may have been tampered with. Only labels and annotations are therefore taken from its
  * metadata, and a Service is always made cluster-internal.
  */
-const buildCopyCreateRequest = ({ ref, body }: CopiedResource, target: Target, guard: FencingGuard): WriteRequest => {
+const buildCreateCopiedResourceRequest = (
+  { ref, body }: CopiedResource,
+  target: Target,
+  guard: FencingGuard,
+): WriteRequest => {
   const metadata = asRecord(asRecord(body)['metadata']);
   const content = Object.entries(omitKeys(asRecord(body), new Set(['status'])));
   const copy = {
@@ -50,10 +54,10 @@ const buildCopyCreateRequest = ({ ref, body }: CopiedResource, target: Target, g
     annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])),
     fields: Object.fromEntries(content.map(([name, value]) => [name, toJson(value)])),
   };
-  if (ref.kind !== SERVICE.kind) return buildManagedCreateRequest(ref, copy, target, guard);
+  if (ref.kind !== SERVICE.kind) return buildTemporaryObjectCreateRequest(ref, copy, target, guard);
   const spec = asRecord(copy.fields['spec']);
   const fields = { spec: buildClusterIpServiceSpec(spec, asStringMap(spec['selector'])) };
-  return buildManagedCreateRequest(
+  return buildTemporaryObjectCreateRequest(
     ref,
     { labels: copy.labels, annotations: keepScrapeAnnotations(copy.annotations), fields },
     target,
@@ -61,7 +65,7 @@ const buildCopyCreateRequest = ({ ref, body }: CopiedResource, target: Target, g
   );
 };
 
-const planCopyCreation = (
+const planCopiedResourceCreation = (
   copiedResource: CopiedResource,
   cache: ObjectCache,
   target: Target,
@@ -70,7 +74,7 @@ const planCopyCreation = (
   const { ref } = copiedResource;
   if (ref.namespace !== target.namespace) return problem(`${formatObjectRef(ref)} is not in the rollout's namespace.`);
   const existing = getCachedObject(cache, ref);
-  if (existing === null) return ok([buildCopyCreateRequest(copiedResource, target, guard)]);
+  if (existing === null) return ok([buildCreateCopiedResourceRequest(copiedResource, target, guard)]);
   if (existing.metadata.deletionTimestamp !== undefined)
     return problem(`${formatObjectRef(ref)} is still being deleted.`);
   return isOwnedByThisRun(existing, guard) ? ok([]) : buildNotLockedError(ref);
@@ -80,15 +84,25 @@ const planCopyCreation = (
  * Plans the creation of the canary's copies of policies, monitors and other objects that do not exist yet. Each copy
  * gets labels or annotations that identify the workflow run and the rollout that own it.
  */
-export const planCreationOfCopies = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests =>
-  combinePlannedRequests(target.companions.map((resource) => planCopyCreation(resource, cache, target, guard)));
+export const planCreationOfCanaryResourceCopies = (
+  cache: ObjectCache,
+  target: Target,
+  guard: FencingGuard,
+): PlannedRequests =>
+  combinePlannedRequests(
+    target.companions.map((resource) => planCopiedResourceCreation(resource, cache, target, guard)),
+  );
 
 /**
  * Plans the deletion of the canary's copies of policies, monitors and other objects. A copy is deleted only if its
  * metadata names this run as its owner. Any other copy causes an error, but only after the owned ones have been
  * deleted.
  */
-export const planRemovalOfCopies = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
+export const planDeletionOfCanaryResourceCopies = (
+  cache: ObjectCache,
+  target: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
   const removals = target.companions.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));
   const requests = removals.filter((removal) => removal.ok).flatMap(({ value }) => value);
   const failure = removals.find((removal) => !removal.ok);
@@ -105,5 +119,5 @@ export const getCopiedResourcesProgress = (
   );
   if (pendingCopy === undefined) return PROGRESS_DONE;
   const desiredState = stage === 'companions' ? 'created' : 'removed';
-  return createPendingProgress(`${formatObjectRef(pendingCopy.ref)} to be ${desiredState}`);
+  return createPendingStageProgress(`${formatObjectRef(pendingCopy.ref)} to be ${desiredState}`);
 };

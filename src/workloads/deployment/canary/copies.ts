@@ -11,18 +11,18 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../../../kube/objects/objects.ts';
-import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../../kube/objects/tracking.ts';
+import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../kube/objects/tracking.ts';
 import type { CopiedResource, UnroutedTarget } from '../../../model/plan.ts';
 import type { CopiedKind } from '../../../model/spec.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../util/shape.ts';
-import { withPreviewAsCanary } from '../preview/pod.ts';
+import { withPreviewPodNamesInPlaceOfCanary } from '../preview/pod.ts';
 import { isCreatedByThisRollout } from '../read/discovery.ts';
 import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
 import { withReleasedTemplate } from '../read/template.ts';
 import {
   buildAttachedPolicyCopy,
-  buildPeerPolicyRef,
+  buildCanaryPeerNetworkPolicyRef,
   buildPolicyCopyRef,
   type CoverageTargets,
   computeCanaryMaxUnavailable,
@@ -33,7 +33,7 @@ import {
 import { MAX_COPIED_BYTES } from './copied-resources.ts';
 import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
 import { buildCanaryDestinationRuleSpec } from './destination-rules.ts';
-import { buildCanaryNetworkPolicySpec, buildPeerPolicySpec } from './network-policies.ts';
+import { buildCanaryNetworkPolicySpec, buildCanaryPeerNetworkPolicySpec } from './network-policies.ts';
 
 export interface CopyPlan {
   readonly companions: readonly CopiedResource[];
@@ -58,7 +58,7 @@ export interface CopySources {
   readonly service: KubeObject | null;
 }
 
-const buildCoverageTargets = ({ target, stable, canary, service }: CopySources): CoverageTargets => ({
+const collectLabelsAndServicesByVersion = ({ target, stable, canary, service }: CopySources): CoverageTargets => ({
   namespace: target.namespace,
   pods: {
     stable: stable.labels,
@@ -67,7 +67,7 @@ const buildCoverageTargets = ({ target, stable, canary, service }: CopySources):
   services:
     service === null || target.canaryService === null
       ? null
-      : { stable: service.metadata.labels ?? {}, canary: buildLabelsForCopy(service) },
+      : { stable: service.metadata.labels ?? {}, canary: buildLabelsForCanaryObject(service) },
   hosts:
     target.service === null || target.canaryService === null
       ? null
@@ -83,7 +83,7 @@ export const buildCopiedResource = (ref: ObjectRef, original: KubeObject, conten
   body: toJson({
     apiVersion: ref.apiVersion,
     kind: ref.kind,
-    metadata: { labels: buildLabelsForCopy(original), annotations: buildAnnotationsForCopy(original) },
+    metadata: { labels: buildLabelsForCanaryObject(original), annotations: buildAnnotationsForCanaryObject(original) },
     ...content,
   }),
 });
@@ -173,7 +173,7 @@ const buildCopiedResourceSpec = (
   }
 };
 
-const buildCopiesOfKind = (
+const buildCanaryPolicyCopiesOfKind = (
   kind: CopiedKind,
   sources: CopySources,
   targets: CoverageTargets,
@@ -196,8 +196,8 @@ const buildCopiesOfKind = (
   const peerPolicies = listPoliciesMissingCanaryPeer(objects, targets)
     .filter(({ policy }) => shouldCopy(policy))
     .map(({ policy, missing }) =>
-      buildCopiedResource(buildPeerPolicyRef(policy, namespace), policy, {
-        spec: buildPeerPolicySpec(policy, missing, targets.pods, selector, namespace),
+      buildCopiedResource(buildCanaryPeerNetworkPolicyRef(policy, namespace), policy, {
+        spec: buildCanaryPeerNetworkPolicySpec(policy, missing, targets.pods, selector, namespace),
       }),
     );
   return [...copies, ...peerPolicies];
@@ -207,7 +207,7 @@ const buildCopiesOfKind = (
  * Returns the reference for a policy's copy that covers the preview pod. Its name is that of the canary's copy,
  * prefixed with `preview-`.
  */
-export const toPreviewCopyRef = (ref: ObjectRef): ObjectRef => ({
+export const toPreviewPodPolicyRef = (ref: ObjectRef): ObjectRef => ({
   ...ref,
   name: truncateNameWithHash(`preview-${ref.name}`, MAX_COPY_NAME_LENGTH),
 });
@@ -222,21 +222,26 @@ const buildPreviewPolicyCopies = (
 ): readonly CopiedResource[] => {
   const previewPod = sources.target.preview?.own ?? null;
   if (previewPod === null) return [];
-  const previewSources = { ...sources, target: withPreviewAsCanary(sources.target, previewPod) };
+  const previewSources = { ...sources, target: withPreviewPodNamesInPlaceOfCanary(sources.target, previewPod) };
   return sources.request.copy
     .filter((kind) => isAttachedPolicyKind(kind) || kind === 'DestinationRule')
-    .flatMap((kind) => buildCopiesOfKind(kind, previewSources, buildCoverageTargets(previewSources)))
+    .flatMap((kind) =>
+      buildCanaryPolicyCopiesOfKind(kind, previewSources, collectLabelsAndServicesByVersion(previewSources)),
+    )
     .filter(({ ref }) => canaryCopies.some((canaryCopy) => toCacheKey(canaryCopy.ref) === toCacheKey(ref)))
-    .map(({ ref, body }) => ({ ref: toPreviewCopyRef(ref), body }));
+    .map(({ ref, body }) => ({ ref: toPreviewPodPolicyRef(ref), body }));
 };
 
 const computeJsonByteSize = (copies: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(copies));
 
-export const canCopiesFitInState = (copies: readonly CopiedResource[]): boolean =>
+export const canCopiedResourcesFitInSavedState = (copies: readonly CopiedResource[]): boolean =>
   copies.length <= MAX_COPIES && computeJsonByteSize(copies) <= MAX_COPIED_BYTES;
 
-const checkCopiesFitInState = (copies: readonly CopiedResource[], namespace: string): readonly Finding[] => {
-  if (canCopiesFitInState(copies)) return [];
+const checkCopiedResourcesFitInSavedState = (
+  copies: readonly CopiedResource[],
+  namespace: string,
+): readonly Finding[] => {
+  if (canCopiedResourcesFitInSavedState(copies)) return [];
   const bytes = computeJsonByteSize(copies);
   const message = `The canary needs ${copies.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MAX_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
   const advice = 'Copy fewer kinds, or change the large policies to select the canary too.';
@@ -265,10 +270,10 @@ const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
  * Builds copies of the policies and monitors that cover stable but not the canary, for the kinds in the `copy` input.
  */
 export const buildCanaryPolicyCopies = (sources: CopySources): CopyPlan => {
-  const targets = buildCoverageTargets(sources);
-  const canaryCopies = sources.request.copy.flatMap((kind) => buildCopiesOfKind(kind, sources, targets));
+  const targets = collectLabelsAndServicesByVersion(sources);
+  const canaryCopies = sources.request.copy.flatMap((kind) => buildCanaryPolicyCopiesOfKind(kind, sources, targets));
   const copies = [...canaryCopies, ...buildPreviewPolicyCopies(sources, canaryCopies)];
-  const sizeFindings = checkCopiesFitInState(copies, targets.namespace);
+  const sizeFindings = checkCopiedResourcesFitInSavedState(copies, targets.namespace);
   if (sizeFindings.length > 0) return { companions: [], findings: sizeFindings };
   return { companions: copies, findings: checkPdbsAllowEviction(copies) };
 };

@@ -13,8 +13,8 @@ import {
 } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import {
-  buildAnnotationsForCopy,
-  buildLabelsForCopy,
+  buildAnnotationsForCanaryObject,
+  buildLabelsForCanaryObject,
   withoutTrackingMetadata,
 } from '../../../kube/objects/tracking.ts';
 import type { Target } from '../../../model/plan.ts';
@@ -27,7 +27,7 @@ import { withContainerImages, withReleasedTemplate } from '../read/template.ts';
 /** Kubernetes allows longer pod names, but the name is also the pod's hostname, which is limited to 63 characters. */
 const MAX_POD_NAME_LENGTH = 63;
 
-const buildFencingTokenMetadata = (
+const buildRunOwnershipMetadata = (
   kind: string,
   guard: FencingGuard,
 ): { readonly labels: Labels; readonly annotations: Labels } => {
@@ -42,12 +42,12 @@ const buildFencingTokenMetadata = (
  * annotations, and two tokens that identify the run and the rollout that own the object.
  */
 const buildCanaryObjectMetadata = (original: KubeObject, name: string, target: Target, guard: FencingGuard): Json => {
-  const tokenMetadata = buildFencingTokenMetadata(original.kind, guard);
+  const tokenMetadata = buildRunOwnershipMetadata(original.kind, guard);
   return {
     name,
     namespace: target.namespace,
-    labels: { ...buildLabelsForCopy(original), ...tokenMetadata.labels },
-    annotations: { ...buildAnnotationsForCopy(original), ...target.annotations, ...tokenMetadata.annotations },
+    labels: { ...buildLabelsForCanaryObject(original), ...tokenMetadata.labels },
+    annotations: { ...buildAnnotationsForCanaryObject(original), ...target.annotations, ...tokenMetadata.annotations },
   };
 };
 
@@ -115,7 +115,7 @@ export const buildCanaryServiceSelector = (service: KubeObject, relabel: Labels)
  * Builds the request that creates the canary Deployment. It copies stable's spec, drops `paused`, and replaces the
  * replicas, selector and pod template.
  */
-export const createCanaryDeployment = (
+export const buildCreateCanaryDeploymentRequest = (
   stable: Deployment,
   target: Target,
   replicas: number,
@@ -167,7 +167,7 @@ export const buildClusterIpServiceSpec = (spec: UnknownRecord, selector: Labels)
   });
 
 /** Builds the request that creates the canary Service, a cluster-internal copy of stable's Service. */
-export const createCanaryService = (
+export const buildCreateCanaryServiceRequest = (
   service: KubeObject,
   { name, selector }: { readonly name: string; readonly selector: Labels },
   target: Target,
@@ -188,7 +188,7 @@ export const createCanaryService = (
  * Builds the request that creates one Pod from the canary's template. Send it only as a dry run, because no owner would
  * ever delete the Pod.
  */
-export const createSamplePod = (stable: Deployment, target: Target): WriteRequest => {
+export const buildDryRunCanaryPodRequest = (stable: Deployment, target: Target): WriteRequest => {
   const template = buildCanaryPodTemplate(stable, target);
   const name = truncateNameWithHash(`${target.canaryDeployment}-sample`, MAX_POD_NAME_LENGTH);
   return {

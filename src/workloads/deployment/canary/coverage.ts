@@ -14,7 +14,7 @@ export interface LabelsByVersion {
 /** The versions that a selector or policy matches. */
 export type Coverage = 'both' | 'stable' | 'canary' | 'neither';
 
-export const computeVersionCoverage = (
+export const findVersionsMatchingLabelPredicate = (
   selects: (labels: Labels) => boolean,
   { stable, canary }: LabelsByVersion,
 ): Coverage => {

@@ -29,7 +29,7 @@ export const getDestinationRuleCoverage = (
 };
 
 /** A DestinationRule with a wildcard host is assumed to match any Service. */
-export const canRuleHostMatchService = (rule: KubeObject, name: string, namespace: string): boolean => {
+export const canDestinationRuleHostMatchService = (rule: KubeObject, name: string, namespace: string): boolean => {
   const service = parseServiceHost(getDestinationRuleHost(rule), namespace);
   return getDestinationRuleHost(rule).startsWith('*') || (service?.name === name && service.namespace === namespace);
 };
@@ -93,7 +93,7 @@ export const listSubsetsLosingPods = (
   rule: KubeObject,
   { service, namespace, currentLabels, newLabels }: PodLabelChange,
 ): readonly string[] => {
-  if (!canRuleHostMatchService(rule, service, namespace)) return [];
+  if (!canDestinationRuleHostMatchService(rule, service, namespace)) return [];
   return asRecordArray(asRecord(rule['spec'])['subsets'])
     .filter(
       ({ labels }) =>

@@ -1,6 +1,6 @@
 // Finds the metrics Services through which Prometheus scrapes only stable, and copies them for the canary.
 import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
-import { COPIED_RESOURCE_KINDS, findCopiedKind, MONITOR_KINDS } from '../../../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS, findCopyableKind, MONITOR_KINDS } from '../../../kube/objects/copied-kinds.ts';
 import { truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/managed.ts';
 import {
@@ -13,13 +13,13 @@ import {
   SERVICE,
 } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import { buildLabelsForCopy, keepScrapeAnnotations } from '../../../kube/objects/tracking.ts';
+import { buildLabelsForCanaryObject, keepScrapeAnnotations } from '../../../kube/objects/tracking.ts';
 import type { CopiedResource, Target } from '../../../model/plan.ts';
 import type { CopiedKind } from '../../../model/spec.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { buildExistingCanarySelector } from '../pair/pair-plan.ts';
-import { readDiscoveryFromCache } from '../read/discovery.ts';
+import { readNamespaceObjectsFromCache } from '../read/discovery.ts';
 import { buildCanaryServiceName } from '../read/labels.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
 import {
@@ -31,8 +31,8 @@ import {
   toJson,
 } from '../read/shape.ts';
 import { withReleasedTemplate } from '../read/template.ts';
-import { getPolicyCoverage } from './copied-policies.ts';
-import { buildCopiedResource, canCopiesFitInState, MAX_COPY_NAME_LENGTH } from './copies.ts';
+import { findVersionsCoveredByPolicy } from './copied-policies.ts';
+import { buildCopiedResource, canCopiedResourcesFitInSavedState, MAX_COPY_NAME_LENGTH } from './copies.ts';
 import {
   buildCanaryDeploymentSelector,
   buildCanaryPodLabels,
@@ -69,7 +69,7 @@ const monitorCoversEitherVersion = (
   namespace: string,
   pods: LabelsByVersion,
   services: LabelsByVersion | null,
-): boolean => getPolicyCoverage(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
+): boolean => findVersionsCoveredByPolicy(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
 
 const NO_POD_LABELS: LabelsByVersion = { stable: {}, canary: {} };
 
@@ -160,7 +160,7 @@ const buildMetricsServiceCopy = (service: KubeObject, namespace: string, selecto
     apiVersion: SERVICE.apiVersion,
     kind: SERVICE.kind,
     metadata: {
-      labels: buildLabelsForCopy(service),
+      labels: buildLabelsForCanaryObject(service),
       annotations: keepScrapeAnnotations(service.metadata.annotations ?? {}),
     },
     spec: buildClusterIpServiceSpec(asRecord(service['spec']), selector),
@@ -173,7 +173,7 @@ const buildMetricsServiceCopy = (service: KubeObject, namespace: string, selecto
  */
 const buildMonitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: string): CopiedResource => {
   const spec = asRecord(object['spec']);
-  const matchLabels = buildLabelsForCopy(service);
+  const matchLabels = buildLabelsForCanaryObject(service);
   const matchExpressions = parseKubeLabelSelector(spec['selector']).matchExpressions.filter((expression) =>
     matchesLabelSelector({ matchLabels: {}, matchExpressions: [expression] }, matchLabels),
   );
@@ -192,7 +192,7 @@ const buildMonitorCopy = ({ kind, object }: Monitor, service: KubeObject, namesp
 const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor[] => {
   const monitors: Monitor[] = [];
   for (const { ref, body } of copies) {
-    const kind = findCopiedKind(ref);
+    const kind = findCopyableKind(ref);
     if (kind === null) continue;
     monitors.push({ kind, object: { ...ref, metadata: { name: ref.name }, spec: asRecord(body)['spec'] } });
   }
@@ -214,7 +214,7 @@ export const listMonitorsToCopy = (
     monitors.some((monitor) => serializeEndpoints(monitor) === serializeEndpoints(copy)),
   );
   const isCopyAlreadySelected = [...monitors, ...copies].some((monitor) =>
-    monitorSelectsService(monitor, namespace, buildLabelsForCopy(service)),
+    monitorSelectsService(monitor, namespace, buildLabelsForCanaryObject(service)),
   );
   return isCopyAlreadySelected ? [] : monitors;
 };
@@ -229,7 +229,7 @@ export const buildMetricsServiceCopies = (
   target: Target,
 ): readonly CopiedResource[] => {
   const { namespace, relabel } = target;
-  const { stable, deployments } = readDiscoveryFromCache(cache, request);
+  const { stable, deployments } = readNamespaceObjectsFromCache(cache, request);
   if (stable === null) return [];
   const existingCanary =
     target.pair === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
@@ -252,5 +252,5 @@ export const buildMetricsServiceCopies = (
     );
   }
   if (copies.some(({ ref }) => isObjectNameTaken(cache, ref))) return [];
-  return canCopiesFitInState([...target.companions, ...copies]) ? copies : [];
+  return canCopiedResourcesFitInSavedState([...target.companions, ...copies]) ? copies : [];
 };

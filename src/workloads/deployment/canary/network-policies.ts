@@ -4,7 +4,7 @@ import type { Labels } from '../../../kube/objects/selecting.ts';
 import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { matchesLabelSelector } from '../read/selectors.ts';
 import { asRecordArray, type LabelSelector, parseKubeLabelSelector } from '../read/shape.ts';
-import { type Coverage, computeVersionCoverage, type LabelsByVersion } from './coverage.ts';
+import { type Coverage, findVersionsMatchingLabelPredicate, type LabelsByVersion } from './coverage.ts';
 
 const stripCiliumSourcePrefix = (key: string): string => key.replace(/^(?:k8s|any)[:.]/, '');
 /** Cilium derives these labels from the namespace, node and ServiceAccount, so they are the same for both versions. */
@@ -29,7 +29,7 @@ const getCiliumRuleCoverage = (rule: unknown, pods: LabelsByVersion): Coverage =
   const { endpointSelector } = asRecord(rule);
   if (!isRecord(endpointSelector)) return 'neither';
   const selector = parseCiliumSelector(endpointSelector);
-  return computeVersionCoverage((labels) => matchesLabelSelector(selector, labels), pods);
+  return findVersionsMatchingLabelPredicate((labels) => matchesLabelSelector(selector, labels), pods);
 };
 
 const listCiliumRules = (policy: KubeObject): readonly unknown[] => [policy['spec'], ...asArray(policy['specs'])];
@@ -183,8 +183,10 @@ export const findRulesMissingCanaryPeer = (
   return missingRules;
 };
 
-const toCanaryPeers = (peers: readonly UnknownRecord[], selector: UnknownRecord): readonly UnknownRecord[] =>
-  peers.map((peer) => ({ ...peer, podSelector: selector }));
+const retargetNetworkPolicyPeersToCanary = (
+  peers: readonly UnknownRecord[],
+  selector: UnknownRecord,
+): readonly UnknownRecord[] => peers.map((peer) => ({ ...peer, podSelector: selector }));
 
 /**
  * Builds the spec of the canary's copy of a NetworkPolicy. Every peer is kept, and the canary is added wherever stable
@@ -203,7 +205,10 @@ export const buildCanaryNetworkPolicySpec = (
       const peers = listStableOnlyPeers(rule, direction, pods, namespace);
       if (peers.length === 0) return rule;
       const field = PEER_FIELDS[direction];
-      return { ...rule, [field]: [...listRulePeers(rule, direction), ...toCanaryPeers(peers, selector)] };
+      return {
+        ...rule,
+        [field]: [...listRulePeers(rule, direction), ...retargetNetworkPolicyPeersToCanary(peers, selector)],
+      };
     }),
   ]);
   return { ...spec, ...Object.fromEntries(widenedRules), podSelector: selector };
@@ -213,7 +218,7 @@ export const buildCanaryNetworkPolicySpec = (
  * Builds an extra NetworkPolicy for the original's pods, which allows the canary the same traffic as stable.
  * NetworkPolicies are additive, so it blocks no existing traffic.
  */
-export const buildPeerPolicySpec = (
+export const buildCanaryPeerNetworkPolicySpec = (
   policy: KubeObject,
   missing: readonly RulesInDirection[],
   pods: LabelsByVersion,
@@ -227,7 +232,10 @@ export const buildPeerPolicySpec = (
       direction,
       rules.map((rule) => ({
         ...rule,
-        [PEER_FIELDS[direction]]: toCanaryPeers(listStableOnlyPeers(rule, direction, pods, namespace), selector),
+        [PEER_FIELDS[direction]]: retargetNetworkPolicyPeersToCanary(
+          listStableOnlyPeers(rule, direction, pods, namespace),
+          selector,
+        ),
       })),
     ]),
   ),

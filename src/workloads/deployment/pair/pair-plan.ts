@@ -9,12 +9,12 @@ import type { ContainerImage, ExistingCanary, Target } from '../../../model/plan
 import type { StageProgress } from '../../../model/rollout.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import {
-  buildFencedPatch,
+  buildJsonPatchWithLockTest,
   buildNotLockedError,
   buildSetImageOperations,
   buildSetReplicasOperations,
   combinePlannedRequests,
-  createPendingProgress,
+  createPendingStageProgress,
   type PlannedRequests,
   PROGRESS_DONE,
 } from '../../requests.ts';
@@ -38,7 +38,7 @@ const findOriginalImage = (pair: ExistingCanary, container: string): string | nu
  * True if the user-owned canary Deployment has the label that marks it as locked by this run. The rollout did not
  * create that Deployment, so the label is the only proof that this run may change it.
  */
-const hasHolderFencingToken = (canary: Deployment, guard: FencingGuard): boolean =>
+const isDeploymentLockedByThisRun = (canary: Deployment, guard: FencingGuard): boolean =>
   readFencingToken(canary.object, guard.holder) === guard.holder.value;
 
 /**
@@ -85,7 +85,7 @@ export const planExistingCanaryUpdate = (
   if (!images.ok) return images;
   const desiredReplicas = replicas === 0 ? 0 : Math.max(canary.replicas, replicas);
   const operations = [...buildSetReplicasOperations(canary, desiredReplicas), ...images.value];
-  return ok(operations.length === 0 ? [] : [buildFencedPatch(canary.object, ref, guard, operations)]);
+  return ok(operations.length === 0 ? [] : [buildJsonPatchWithLockTest(canary.object, ref, guard, operations)]);
 };
 
 /** Lists the canary's containers that still run the released image, where that differs from their original image. */
@@ -121,8 +121,8 @@ export const planExistingCanaryRestore = (
     ),
   ];
   if (operations.length === 0) return ok([]);
-  return hasHolderFencingToken(canary, guard)
-    ? ok([buildFencedPatch(canary.object, ref, guard, operations)])
+  return isDeploymentLockedByThisRun(canary, guard)
+    ? ok([buildJsonPatchWithLockTest(canary.object, ref, guard, operations)])
     : buildNotLockedError(ref);
 };
 
@@ -136,11 +136,11 @@ export const getCanaryRestoreProgress = (
   const canary = findVersionDeployment(cache, target, 'canary');
   if (pair === null || canary === null) return PROGRESS_DONE;
   if (canary.replicas !== pair.replicas)
-    return createPendingProgress(`${formatObjectRef(ref)} to be scaled back to ${pair.replicas} replicas`);
+    return createPendingStageProgress(`${formatObjectRef(ref)} to be scaled back to ${pair.replicas} replicas`);
   if (images === 'found' && listContainersToRestore(canary, target, pair).length > 0)
-    return createPendingProgress(`${formatObjectRef(ref)} to be restored to its original image`);
+    return createPendingStageProgress(`${formatObjectRef(ref)} to be restored to its original image`);
   if (isDeploymentRolledOut(canary)) return PROGRESS_DONE;
-  return createPendingProgress(
+  return createPendingStageProgress(
     `${formatObjectRef(ref)} to be restored: ${canary.status.ready} of ${pair.replicas} pods ready`,
   );
 };

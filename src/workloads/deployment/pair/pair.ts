@@ -3,7 +3,11 @@
 
 import { createFinding, type Finding } from '../../../findings/finding.ts';
 import { listChangedPaths } from '../../../kube/objects/changed-paths.ts';
-import { ANNOTATION_PREFIX, createFencingGuard, truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
+import {
+  ANNOTATION_PREFIX,
+  createRolloutFencingTokens,
+  truncateNameWithHash,
+} from '../../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/managed.ts';
 import { findControllerOwnerRef, type KubeObject } from '../../../kube/objects/objects.ts';
 import { containersRunImages } from '../../../kube/objects/pair.ts';
@@ -57,8 +61,13 @@ const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding 
  * Lists the lock labels that other rollouts have put on this Deployment, because they use it as their canary or as
  * their stable.
  */
-const listForeignFencingTokens = (discovery: Discovery, canary: Deployment): readonly string[] => {
-  const { holder, wayBack } = createFencingGuard(discovery.request.namespace, discovery.request.deployment, '', '');
+const listLockLabelsOfOtherRollouts = (discovery: Discovery, canary: Deployment): readonly string[] => {
+  const { holder, wayBack } = createRolloutFencingTokens(
+    discovery.request.namespace,
+    discovery.request.deployment,
+    '',
+    '',
+  );
   return Object.keys(canary.object.metadata.labels ?? {}).filter(
     (key) =>
       /^(holder|way-back)-/.test(key.slice(ANNOTATION_PREFIX.length)) && ![holder.key, wayBack.key].includes(key),
@@ -68,7 +77,7 @@ const listForeignFencingTokens = (discovery: Discovery, canary: Deployment): rea
 const checkCanaryOwnership = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
   const where = formatExistingCanaryName(discovery);
 
-  const foreignTokens = listForeignFencingTokens(discovery, canary);
+  const foreignTokens = listLockLabelsOfOtherRollouts(discovery, canary);
   const owner = findControllerOwnerRef(canary.object);
   const findings: Finding[] = [];
   if (owner !== undefined) {
@@ -322,7 +331,7 @@ const chooseCanaryServiceName = (discovery: Discovery, service: KubeObject | nul
     : defaultName;
 };
 
-const buildAdoptedCanary = (
+const buildExistingCanaryDeploymentRecord = (
   discovery: Discovery,
   stable: Deployment,
   canary: Deployment,
@@ -373,6 +382,6 @@ export const adoptExistingCanaryDeployment = (
     ...checkServicesSelectingCanary(discovery, stable, canary, service),
     ...checkExistingCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary)),
   ];
-  const adopted = buildAdoptedCanary(discovery, stable, canary, version, service);
+  const adopted = buildExistingCanaryDeploymentRecord(discovery, stable, canary, version, service);
   return { adopted: Object.keys(adopted.relabel).length === 0 ? null : adopted, findings };
 };

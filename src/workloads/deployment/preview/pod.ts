@@ -18,7 +18,7 @@ import { ok, problem } from '../../../util/units.ts';
 import {
   buildNotLockedError,
   combinePlannedRequests,
-  createPendingProgress,
+  createPendingStageProgress,
   type PlannedRequests,
   PROGRESS_DONE,
   planObjectDeletion,
@@ -26,8 +26,8 @@ import {
 import {
   buildCanaryPodLabels,
   buildCanaryServiceSelector,
-  createCanaryDeployment,
-  createCanaryService,
+  buildCreateCanaryDeploymentRequest,
+  buildCreateCanaryServiceRequest,
 } from '../canary/copy.ts';
 import { findVersionDeployment, getServiceRef } from '../canary/version-objects.ts';
 import { readVersionStatus } from '../observe.ts';
@@ -46,7 +46,7 @@ const addPreviewPrefix = (name: string, limit: number): string => truncateNameWi
  * Derives the Deployment name, Service name and labels of the separate pod that serves the `preview` input's requests.
  * Its labels differ from stable's in the same keys as the canary's do.
  */
-export const buildPreviewPodIdentity = (
+export const buildPreviewPodNamesAndLabels = (
   releasedStable: Deployment,
   service: KubeObject,
   relabel: Labels,
@@ -65,7 +65,7 @@ export const buildPreviewPodIdentity = (
  * Returns the rollout's settings with the preview pod's names and labels in place of the canary's. The functions that
  * build the canary's Deployment and Service then build the preview's.
  */
-export const withPreviewAsCanary = <TargetType extends Partial<Target>>(
+export const withPreviewPodNamesInPlaceOfCanary = <TargetType extends Partial<Target>>(
   target: TargetType,
   preview: PreviewPod,
 ): TargetType => ({
@@ -132,11 +132,11 @@ export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: F
   const service = getCachedObject(cache, getServiceRef(target, target.service));
   if (stable === null) return problem(`Deployment ${target.deployment} does not exist.`);
   if (service === null) return problem(`Service ${target.service} does not exist.`);
-  const previewTarget = withPreviewAsCanary(target, preview);
+  const previewTarget = withPreviewPodNamesInPlaceOfCanary(target, preview);
   const selector = buildCanaryServiceSelector(service, preview.relabel);
   const requests = [
-    createCanaryService(service, { name: preview.service, selector }, previewTarget, guard),
-    createCanaryDeployment(stable, previewTarget, 1, guard),
+    buildCreateCanaryServiceRequest(service, { name: preview.service, selector }, previewTarget, guard),
+    buildCreateCanaryDeploymentRequest(stable, previewTarget, 1, guard),
   ];
   return ok(requests.filter(({ ref }) => getCachedObject(cache, ref) === null));
 };
@@ -146,12 +146,12 @@ export const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: Fe
     listPreviewObjectRefs(target).map((ref) => planObjectDeletion(cache, ref, guard, 'Background')),
   );
 
-export const getPreviewProgress = (cache: ObjectCache, target: Target): StageProgress => {
+export const getPreviewPodReadinessProgress = (cache: ObjectCache, target: Target): StageProgress => {
   const preview = target.preview?.own ?? null;
   if (preview === null) return PROGRESS_DONE;
-  const status = readVersionStatus(cache, withPreviewAsCanary(target, preview), 'canary');
+  const status = readVersionStatus(cache, withPreviewPodNamesInPlaceOfCanary(target, preview), 'canary');
   const where = formatObjectRef(createObjectRef(DEPLOYMENT, target.namespace, preview.deployment));
-  if (status === null) return createPendingProgress(`${where} to be created`);
+  if (status === null) return createPendingStageProgress(`${where} to be created`);
   const problemText = status.problem === null ? '' : `: ${status.problem}`;
-  return status.ready > 0 ? PROGRESS_DONE : createPendingProgress(`the pod of ${where} to be ready${problemText}`);
+  return status.ready > 0 ? PROGRESS_DONE : createPendingStageProgress(`the pod of ${where} to be ready${problemText}`);
 };

@@ -1,5 +1,5 @@
 import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
-import { createFencingGuard } from '../../../kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/managed.ts';
 import {
   createListRef,
@@ -40,13 +40,13 @@ const buildNamespaceListRef = (type: ResourceKind, request: WorkloadRequest): Li
   createListRef(type, request.namespace);
 const DISCOVERED_KINDS = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT] as const;
 
-export const listDiscoveryReads = (request: WorkloadRequest): readonly ReadRef[] => [
+export const listNamespaceReadsForPreflight = (request: WorkloadRequest): readonly ReadRef[] => [
   createObjectRef(DEPLOYMENT, request.namespace, request.deployment),
   ...DISCOVERED_KINDS.map((type) => buildNamespaceListRef(type, request)),
   ...request.copy.map((kind) => buildNamespaceListRef(COPIED_RESOURCE_KINDS[kind], request)),
 ];
 
-export const readDiscoveryFromCache = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
+export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
   const listCached = (type: ResourceKind): readonly KubeObject[] =>
     getCachedList(cache, buildNamespaceListRef(type, request));
   const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, request.namespace, request.deployment));
@@ -68,7 +68,7 @@ export const readDiscoveryFromCache = (cache: ObjectCache, request: WorkloadRequ
  * rollout does not count.
  */
 export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
-  const { wayBack } = createFencingGuard(request.namespace, request.deployment, '', request.rolloutId);
+  const { wayBack } = createRolloutFencingTokens(request.namespace, request.deployment, '', request.rolloutId);
   const { labels, annotations } = object.metadata;
   return (
     labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&

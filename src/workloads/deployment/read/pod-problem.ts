@@ -49,7 +49,7 @@ const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
 };
 
 /** Returns the first of the problems with the highest rank, or null if there are no problems. */
-const findHighestRankedProblem = (problems: readonly PodProblem[]): PodProblem | null => {
+const findHighestRankedPodProblem = (problems: readonly PodProblem[]): PodProblem | null => {
   let worst: PodProblem | null = null;
   for (const problem of problems) {
     if (worst === null || problem.rank > worst.rank) worst = problem;
@@ -68,13 +68,16 @@ const diagnoseUnreadyPod = (pod: KubeObject): PodProblem => {
   // The phase is `Failed` if the pod was evicted, or if its node rejected it.
   if (status?.phase === 'Failed') problems.push({ rank: 4, text: formatReasonAndMessage(status) || 'Failed' });
   problems.push({ rank: 1.5, text: formatReasonAndMessage(findStatusCondition(status, 'Ready')) });
-  const worst = findHighestRankedProblem(problems.filter(({ text }) => text !== '')) ?? { rank: 0, text: 'not ready' };
+  const worst = findHighestRankedPodProblem(problems.filter(({ text }) => text !== '')) ?? {
+    rank: 0,
+    text: 'not ready',
+  };
   return { rank: worst.rank, text: `pod ${pod.metadata.name}: ${worst.text}` };
 };
 
 const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null => {
   const unreadyPods = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReadyConditionTrue(pod));
-  return findHighestRankedProblem(unreadyPods.map(diagnoseUnreadyPod));
+  return findHighestRankedPodProblem(unreadyPods.map(diagnoseUnreadyPod));
 };
 
 /**

@@ -9,7 +9,7 @@ import { formatNameList } from '../../../util/name-suggestions.ts';
 import type { Discovery } from '../read/discovery.ts';
 import type { ContainerEntry, Deployment } from '../read/shape.ts';
 import { hasContainerPorts } from '../shared-service.ts';
-import { checkContainersLeftBehind } from './images.ts';
+import { checkContainersMissingReleasedImage } from './images.ts';
 
 /** Returns stable's containers with the released images applied. */
 const listContainersWithNewImages = (
@@ -73,7 +73,7 @@ const MAX_LISTED_COMMANDS = 10;
  * Reports workers that run stable's image and are not updated. They would process the new version's jobs with the old
  * code.
  */
-const checkWorkersLeftBehind = (
+const checkWorkersStayingOnOldImage = (
   discovery: Discovery,
   stable: Deployment,
   images: readonly ContainerImage[],
@@ -159,8 +159,8 @@ export const checkReleasedImages = (
   stable: Deployment,
   images: readonly ContainerImage[],
 ): readonly Finding[] => [
-  ...checkContainersLeftBehind(stable, listContainersWithNewImages(stable, images)),
-  ...checkWorkersLeftBehind(discovery, stable, images),
+  ...checkContainersMissingReleasedImage(stable, listContainersWithNewImages(stable, images)),
+  ...checkWorkersStayingOnOldImage(discovery, stable, images),
   ...checkImagesWithoutRegistry(stable, images),
   ...checkMutableImageTags(images),
   ...checkStableMutableTag(stable, images),

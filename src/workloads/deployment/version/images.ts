@@ -123,7 +123,7 @@ const findReleasedContainer = (
  * Reports containers that use the released repository but get a different image, such as an init container that runs
  * migrations. They keep stable's image, or take their image from the manifest.
  */
-export const checkContainersLeftBehind = (
+export const checkContainersMissingReleasedImage = (
   stable: Deployment,
   newContainers: readonly ContainerEntry[],
 ): readonly Finding[] => {

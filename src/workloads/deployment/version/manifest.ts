@@ -10,7 +10,7 @@ import type { FilePosition, Manifest } from '../../../model/spec.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../../ports/workload.ts';
 import { asRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
-import { readDiscoveryFromCache } from '../read/discovery.ts';
+import { readNamespaceObjectsFromCache } from '../read/discovery.ts';
 import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
 
 type ManifestWrite = ReturnType<Workload['planManifestWrite']>;
@@ -166,7 +166,7 @@ export const planManifestWrite = (cache: ObjectCache, request: WorkloadRequest):
   const { version } = request;
   if (version.kind !== 'manifest') return { write: null, findings: [] };
   const { manifest } = version;
-  const { stable } = readDiscoveryFromCache(cache, request);
+  const { stable } = readNamespaceObjectsFromCache(cache, request);
   const namespaceProblems = checkManifestNamespace(manifest, request);
   if (stable === null)
     return {

@@ -14,7 +14,7 @@ import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts
 import { type Deployment, toJson } from '../read/shape.ts';
 import { areTemplatesSameVersion, readReplicaSetTemplate, withPodTemplate } from '../read/template.ts';
 import { checkReleasedImages } from './image-warnings.ts';
-import { assignImagesToContainers, checkContainersLeftBehind } from './images.ts';
+import { assignImagesToContainers, checkContainersMissingReleasedImage } from './images.ts';
 import { type ManifestVersion, resolveManifestTemplate } from './manifest.ts';
 
 /** The version to release: either new images for stable's pod template, or a whole pod template. */
@@ -64,7 +64,7 @@ const findPreviousReplicaSet = (discovery: Discovery, stable: Deployment): KubeO
 };
 
 /** Returns the phrase by which messages refer to the new pod template. */
-const describeTemplateSource = ({ request }: Discovery): string =>
+const describePodTemplateSource = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
 
 const buildLabelsChangedFinding = (discovery: Discovery, message: string): Finding =>
@@ -88,12 +88,12 @@ const checkNewLabelsMatchSelectors = (
 ): readonly Finding[] => {
   const findings: Finding[] = [];
   if (!matchesLabelSelector(stable.selector, releasedStable.labels)) {
-    const message = `${formatStableDeploymentName(discovery)} does not select the pods of ${describeTemplateSource(discovery)}.`;
+    const message = `${formatStableDeploymentName(discovery)} does not select the pods of ${describePodTemplateSource(discovery)}.`;
     findings.push(buildLabelsChangedFinding(discovery, message));
   }
   for (const service of discovery.services) {
     if (!serviceSelectsLabels(service, stable.labels) || serviceSelectsLabels(service, releasedStable.labels)) continue;
-    const message = `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, releasedStable))}.`;
+    const message = `Service ${service.metadata.name} selects the current pods, but not those of ${describePodTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, releasedStable))}.`;
     findings.push(buildLabelsChangedFinding(discovery, message));
   }
   return findings;
@@ -168,7 +168,7 @@ const resolveManifestVersion = (
     },
     findings: [
       ...checkNewLabelsMatchSelectors(discovery, stable, releasedStable),
-      ...checkContainersLeftBehind(stable, releasedStable.containers),
+      ...checkContainersMissingReleasedImage(stable, releasedStable.containers),
     ],
   };
 };
@@ -198,6 +198,6 @@ export const checkDistinguishingLabelsUnchanged = (
     .map((key) =>
       buildLabelsChangedFinding(
         discovery,
-        `Label ${key} has a different value in ${describeTemplateSource(discovery)}.`,
+        `Label ${key} has a different value in ${describePodTemplateSource(discovery)}.`,
       ),
     );

@@ -5,7 +5,7 @@
 import { getMetricCalibration } from '../../../../src/analysis/verdict.ts';
 import type { Reason } from '../../../../src/model/reason.ts';
 import type { Observation, Rollout } from '../../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
 import { enterStageByName } from '../../../../src/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
@@ -95,7 +95,7 @@ type SimulatedCluster = ReturnType<typeof createSimulatedCluster>;
 const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observation => ({
   ...{
     at: cluster.state.now,
-    asked: toWeightOnlyTraffic(0),
+    asked: buildTrafficSplitFromWeight(0),
     traffic: null,
     trafficProblem: null,
     changedBy: null,

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_CONFIG_PATHS, findWorkspacePathProblem } from '../../../../src/config/text/path.ts';
 import type { Position } from '../../../../src/findings/finding.ts';
-import { createConfigFinding, formatFindingWithPosition, getInputPosition } from '../../../../src/findings/position.ts';
+import {
+  buildWholeInputPosition,
+  createConfigFinding,
+  formatFindingWithPosition,
+} from '../../../../src/findings/position.ts';
 
 describe('the path of the config file', () => {
   test.each([...DEFAULT_CONFIG_PATHS, 'canary.yml', './deploy/canary.yml', 'a/..b/c.yml', 'déploiement/canary.yml'])(
@@ -38,7 +42,7 @@ describe('formatFindingWithPosition', () => {
   test('formats a finding with its rule id, and with file, line and column where known', () => {
     expect(formatFindingAt(position)).toBe('.github/canary.yml:14:9: m [invalid-steps]');
     expect(formatFindingAt({ ...position, column: null })).toBe('.github/canary.yml:14: m [invalid-steps]');
-    expect(formatFindingAt(getInputPosition('weights'))).toBe('weights: m [invalid-steps]');
+    expect(formatFindingAt(buildWholeInputPosition('weights'))).toBe('weights: m [invalid-steps]');
   });
 
   test('formats a finding as one line, even if its message has control characters', () => {

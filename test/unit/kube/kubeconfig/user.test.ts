@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { registerCredentialProvider } from '../../../../src/kube/client/credentials.ts';
-import { buildGetCall, fetchApiResponse } from '../../../../src/kube/client/transport.ts';
+import { buildApiGetRequest, fetchApiResponse } from '../../../../src/kube/client/transport.ts';
 import { loadKubeconfig } from '../../../../src/kube/kubeconfig/load.ts';
 import { SERVED_DEPLOYMENT_REF, startDeploymentApiServer } from '../../rollout/state/one-deployment.ts';
 import { startTestHttpServer } from '../../system/http/server.ts';
@@ -195,7 +195,7 @@ test("uses a plugin's renewed client certificate for new connections", async () 
   const keyPair = { cert: 'first', key: 'first' };
   registerCredentialProvider(loaded.value, async () => ({ token: null, expiresAt: null, ...keyPair }));
   const requestAndGetAgentOptions = async (): Promise<unknown> => {
-    await fetchApiResponse(loaded.value, buildGetCall('/'), 'test', signal);
+    await fetchApiResponse(loaded.value, buildApiGetRequest('/'), 'test', signal);
     const options: RequestOptions = {};
     await loaded.value.config.applyToHTTPSOptions(options);
     return typeof options.agent === 'object' && 'options' in options.agent ? options.agent.options : null;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
-  bindProviderQuery,
+  bindProviderQueryPlaceholders,
   findPlaceholderWarning,
   findQueryPlaceholders,
 } from '../../../../src/model/query-language.ts';
@@ -11,7 +11,7 @@ const PODS_GROUP = `(${PLACEHOLDER_VALUES.pods})`;
 
 const bindVendorQuery = (name: string, text: string, values = PLACEHOLDER_VALUES): string => {
   const { language } = METRICS_VENDORS.find((vendor) => vendor.name === name) ?? expect.fail(name);
-  const result = bindProviderQuery(language, text, values);
+  const result = bindProviderQueryPlaceholders(language, text, values);
   return result.ok ? result.value : `refused: ${result.problem}`;
 };
 

@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
-import { bindEndpointQuery, bindUrlPlaceholders } from '../../../../src/model/endpoint-placeholders.ts';
+import { bindEndpointQueryPlaceholders, bindUrlPlaceholders } from '../../../../src/model/endpoint-placeholders.ts';
 import type { BoundQuery } from '../../../../src/model/sample.ts';
 import { createEndpointMetricsProvider } from '../../../../src/providers/web/provider.ts';
-import { parseJsonPath, readNumbersAtPath } from '../../../../src/util/json-path.ts';
+import { parseJsonPath, readNumbersAtJsonPath } from '../../../../src/util/json-path.ts';
 import { POLL_TO } from '../../../conformance/metric-source-subject.ts';
 import { startEndpointServer, WEB_ENDPOINT_SECRET } from './served.ts';
 
@@ -71,9 +71,9 @@ test.each<[string, readonly number[] | null]>([
   ['$.list[*].n', null],
   ['$.a / $.b', null],
 ])('the JSON path %s reads %o', (text, numbers) => {
-  const path = parseJsonPath(bindEndpointQuery({ kind: 'web' }, text, { deployment: 'b.c' }));
+  const path = parseJsonPath(bindEndpointQueryPlaceholders({ kind: 'web' }, text, { deployment: 'b.c' }));
 
-  expect(path.ok ? readNumbersAtPath(JSON_DOCUMENT, path.value) : null).toEqual(numbers);
+  expect(path.ok ? readNumbersAtJsonPath(JSON_DOCUMENT, path.value) : null).toEqual(numbers);
 });
 
 test('binds `{{pods}}` in a URL as one encoded parameter that matches whole names', () => {

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/model/rollout.ts';
 import type { Sample } from '../../../../src/model/sample.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import {
   findBypassTraffic,
   formatAllTrafficPhrase,
   formatPlanAllTrafficPhrase,
-  getBypassQueryRangeStart,
-  listBypassMetrics,
+  getBypassTrafficQueryRangeStart,
+  listMetricsForBypassTrafficQuery,
   recordBypassTraffic,
 } from '../../../../src/rollout/machine/bypass-traffic.ts';
 import { createStageState } from '../../../../src/rollout/machine/stage.ts';
@@ -26,8 +26,8 @@ const buildRolloutUpdatingStable = (change: Partial<Rollout> = {}): Rollout => (
   stage: createStageState('stable-ready', STAGE_START),
   traffic: {
     ...createInitialRollout(buildThreeStepPlan(), 0).traffic,
-    wanted: toWeightOnlyTraffic(10_000),
-    verified: toWeightOnlyTraffic(10_000),
+    wanted: buildTrafficSplitFromWeight(10_000),
+    verified: buildTrafficSplitFromWeight(10_000),
   },
   ...change,
 });
@@ -94,22 +94,26 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
       ).outside,
     ).toBeNull();
     expect(recordBypassTraffic(buildRolloutUpdatingStable(), [], DRAINED_AT + 9_000).outside).toBeNull();
-    expect(listBypassMetrics(buildRolloutUpdatingStable())).toEqual(['errors']);
+    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable())).toEqual(['errors']);
     const shared = {
       ...buildRolloutUpdatingStable().traffic,
-      wanted: toWeightOnlyTraffic(5_000),
-      verified: toWeightOnlyTraffic(5_000),
+      wanted: buildTrafficSplitFromWeight(5_000),
+      verified: buildTrafficSplitFromWeight(5_000),
     };
-    expect(listBypassMetrics(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
+    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
     expect(
-      listBypassMetrics(buildRolloutUpdatingStable({ plan: buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }) })),
+      listMetricsForBypassTrafficQuery(
+        buildRolloutUpdatingStable({ plan: buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }) }),
+      ),
     ).toEqual([]);
-    expect(listBypassMetrics(buildRolloutUpdatingStable({ undoes: true }))).toEqual([]);
+    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ undoes: true }))).toEqual([]);
   });
 
   test('queries bypass traffic from the end of the drain, and at most five minutes back', () => {
-    expect(getBypassQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 10_000)).toBe(DRAINED_AT);
-    expect(getBypassQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 400_000)).toBe(DRAINED_AT + 100_000);
+    expect(getBypassTrafficQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 10_000)).toBe(DRAINED_AT);
+    expect(getBypassTrafficQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 400_000)).toBe(
+      DRAINED_AT + 100_000,
+    );
   });
 });
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../../src/model/sample.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import { describeDrainWait } from '../../../../src/rollout/machine/drain.ts';
 import {
   getDrainQueryDueTime,
@@ -20,7 +20,7 @@ const buildDrainingRollout = (change: Parameters<typeof buildThreeStepPlan>[0] =
     ...rollout,
     phase: 'promoting',
     stage: { ...rollout.stage, name: 'drain', since: TRAFFIC_REMOVED_AT + 1_000, verifiedAt: TRAFFIC_REMOVED_AT },
-    traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(0) },
+    traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(0) },
   };
 };
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/model/plan.ts';
 import type { Rollout } from '../../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
 import { buildStatusWithInstances } from '../counting.ts';
 import {
@@ -143,7 +143,7 @@ describe('analysis while one version has weight 0', () => {
   ];
   const withAllTrafficOnCanary = (rollout: Rollout): Rollout => ({
     ...withCurrentStep(rollout, 1),
-    traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(10_000) },
+    traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(10_000) },
   });
 
   test('compares a canary that has all traffic with stable’s earlier counts', () => {

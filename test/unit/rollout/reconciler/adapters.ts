@@ -1,4 +1,4 @@
-import { buildFencingTokenPath, createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { buildFencingTokenPath, createRolloutFencingTokens } from '../../../../src/kube/objects/fencing-tokens.ts';
 import {
   buildAddOperation,
   buildJsonPatchRequest,
@@ -13,7 +13,7 @@ import {
   SERVICE,
 } from '../../../../src/kube/objects/objects.ts';
 import type { Plan } from '../../../../src/model/plan.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import type { StateStore } from '../../../../src/ports/state-store.ts';
 import type { TrafficRouter } from '../../../../src/ports/traffic-router.ts';
 import type { Workload } from '../../../../src/ports/workload.ts';
@@ -31,7 +31,7 @@ export const SPLIT_ROUTE_REF = createObjectRef(
 );
 export const CANARY_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout-canary');
 export const STABLE_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout');
-export const reconcilerFencingGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
+export const reconcilerFencingGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r1');
 export const OWN_FENCING_ANNOTATIONS = {
   [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
   [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value,
@@ -78,7 +78,7 @@ export const mockSplitRouter: TrafficRouter = {
   listReads: ({ routes }) => routes,
   check: () => [],
   recordOriginal: () => null,
-  readTraffic: (cache) => ok(toWeightOnlyTraffic(readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)))),
+  readTraffic: (cache) => ok(buildTrafficSplitFromWeight(readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)))),
   planTraffic: (cache, _target, desiredTraffic, { holder }) =>
     ok(
       readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === desiredTraffic.canary

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject, Metadata } from '../../../../src/kube/objects/objects.ts';
 import { toCacheKey } from '../../../../src/kube/objects/objects.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { findLastForeignWriter, findWhoChangedRoute } from '../../../../src/rollout/reconciler/changed-by.ts';
-import { buildObservation } from '../../../../src/rollout/reconciler/observe.ts';
+import { buildClusterPollResult } from '../../../../src/rollout/reconciler/observe.ts';
 import type { Json } from '../../../../src/util/units.ts';
 import {
   buildSplitRoute,
@@ -147,12 +147,12 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      want: toWeightOnlyTraffic(500),
+      want: buildTrafficSplitFromWeight(500),
       stage: null,
       depth: 'light',
     } as const;
     const cache = { objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), route]]), lists: new Map() };
-    return buildObservation(
+    return buildClusterPollResult(
       {
         router: { ...mockSplitRouter, listWrittenFields: fields },
         workload: mockWorkload,
@@ -175,13 +175,13 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      want: toWeightOnlyTraffic(0),
+      want: buildTrafficSplitFromWeight(0),
       stage: null,
       depth: 'light',
     } as const;
     const cache = { objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(0)]]), lists: new Map() };
     const observeWithUnreadableRoutes = (unread: readonly (typeof SPLIT_ROUTE_REF)[]) =>
-      buildObservation(
+      buildClusterPollResult(
         {
           router: { ...mockSplitRouter, listUnreadableRoutes: () => unread },
           workload: mockWorkload,

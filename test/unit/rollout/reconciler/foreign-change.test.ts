@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { buildAddOperation, buildJsonPatchRequest } from '../../../../src/kube/objects/json-patch.ts';
 import { getCachedObject, type ObjectCache, type ObjectRef, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import type { Rollout, WriteIntent } from '../../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/ports/traffic-router.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import {
@@ -49,8 +49,11 @@ const buildCacheWithWeights = (
 
 const initialRollout = createInitialRollout(buildSplitRoutePlan(), 0);
 const progressingRollout: Rollout = { ...initialRollout, phase: 'progressing' };
-const buildTrafficIntent = (canary: number): WriteIntent => ({ kind: 'traffic', want: toWeightOnlyTraffic(canary) });
-const buildWrittenSplits = (...weights: readonly number[]): WrittenSplits => weights.map(toWeightOnlyTraffic);
+const buildTrafficIntent = (canary: number): WriteIntent => ({
+  kind: 'traffic',
+  want: buildTrafficSplitFromWeight(canary),
+});
+const buildWrittenSplits = (...weights: readonly number[]): WrittenSplits => weights.map(buildTrafficSplitFromWeight);
 
 const detectForeignChange = (
   cache: ObjectCache,
@@ -61,7 +64,7 @@ const detectForeignChange = (
   const planned = trafficRouter.planTraffic(
     cache,
     rollout.plan.target,
-    toWeightOnlyTraffic(2_000),
+    buildTrafficSplitFromWeight(2_000),
     reconcilerFencingGuard,
     null,
   );

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../../src/kube/objects/fencing-tokens.ts';
 import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { StageName, VersionStatus, WorkloadStage, WriteIntent } from '../../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import type { StateWriteResult } from '../../../../src/ports/state-store.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
@@ -32,7 +32,7 @@ import {
 // In these tests, a run that lost its lock had sent a create request. It arrives after the next run (token-1) has
 // claimed all objects.
 
-const previousRunGuard = createFencingGuard('shop', 'checkout', 'token-0', 'r1');
+const previousRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-0', 'r1');
 const PREVIOUS_RUN_ANNOTATIONS = { ...OWN_FENCING_ANNOTATIONS, [previousRunGuard.holder.key]: 'token-0' };
 
 const createClusterWithRoute = (...objects: readonly KubeObject[]): FakeCluster =>
@@ -68,7 +68,7 @@ const runWriteIntent = (
 
 const listSentWrites = (cluster: FakeCluster) =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: buildTrafficSplitFromWeight(500) };
 
 describe('a route object that a lost run creates late', () => {
   test('deletes a late-created route object when the route is restored', async () => {
@@ -246,7 +246,9 @@ describe('a run that takes over after the previous run sent a create request', (
     cluster.put(SIBLING_ROUTE_REF, buildSiblingSplitRoute(0, PREVIOUS_RUN_ANNOTATIONS));
 
     expect(
-      await runWriteIntent(cluster, SHIFT_INTENT, { by: createFencingGuard('shop', 'checkout', 'token-2', 'r2') }),
+      await runWriteIntent(cluster, SHIFT_INTENT, {
+        by: createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r2'),
+      }),
     ).toMatchObject({
       kind: 'refused',
       code: 'object-exists',

@@ -1,12 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { hasErrors } from '../../../../src/findings/finding.ts';
 import type { LatencySpec } from '../../../../src/model/spec.ts';
-import { checkMissingRoutes, chooseRoute, findRouterForChoice } from '../../../../src/preflight/choose-route.ts';
+import {
+  checkMissingRoutes,
+  chooseRoute,
+  findRouterNamedByRouteInput,
+} from '../../../../src/preflight/choose-route.ts';
 import { dryRunPlannedWrites, listWrittenFields } from '../../../../src/preflight/dry-run.ts';
 import {
-  buildClaimRequest,
-  buildLastResortRequest,
-  buildUnclaimRequest,
+  buildPatchPointingCanaryServiceAtStable,
+  buildReleaseOwnershipPatch,
+  buildTakeOwnershipPatch,
   isRollbackDisabled,
 } from '../../../../src/rollout/reconciler/fencing.ts';
 import { mergeCaches, readObjectsIntoCache } from '../../../../src/rollout/reconciler/observe.ts';
@@ -59,7 +63,7 @@ describe('claiming objects with fencing tokens', () => {
   const fencingTokens = [reconcilerFencingGuard.holder, reconcilerFencingGuard.wayBack];
 
   test('adds only the missing fencing token, guarded by uid and resourceVersion', async () => {
-    const request = buildClaimRequest(
+    const request = buildTakeOwnershipPatch(
       await readRouteWithAnnotations({ [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value }),
       SPLIT_ROUTE_REF,
       fencingTokens,
@@ -78,7 +82,8 @@ describe('claiming objects with fencing tokens', () => {
   ])('a late claim that was planned against %s does not overwrite a later run’s token', async (_what, before) => {
     const cluster = createFakeCluster({ objects: [buildSplitRoute(0, before)] });
     const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
-    const lateClaim = read.kind === 'failed' ? null : buildClaimRequest(read.cache, SPLIT_ROUTE_REF, fencingTokens);
+    const lateClaim =
+      read.kind === 'failed' ? null : buildTakeOwnershipPatch(read.cache, SPLIT_ROUTE_REF, fencingTokens);
     const laterRunAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-2' };
     cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(0, laterRunAnnotations));
 
@@ -94,7 +99,7 @@ describe('claiming objects with fencing tokens', () => {
       objects: [buildSplitRoute(0, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' })],
     });
     const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
-    const request = read.kind === 'failed' ? null : buildClaimRequest(read.cache, SPLIT_ROUTE_REF, fencingTokens);
+    const request = read.kind === 'failed' ? null : buildTakeOwnershipPatch(read.cache, SPLIT_ROUTE_REF, fencingTokens);
     cluster.put(
       SPLIT_ROUTE_REF,
       buildSplitRoute(5, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }),
@@ -111,8 +116,8 @@ describe('claiming objects with fencing tokens', () => {
     const cache = await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS);
 
     expect([
-      buildClaimRequest(cache, SPLIT_ROUTE_REF, fencingTokens),
-      buildClaimRequest(cache, CANARY_SERVICE_REF, fencingTokens),
+      buildTakeOwnershipPatch(cache, SPLIT_ROUTE_REF, fencingTokens),
+      buildTakeOwnershipPatch(cache, CANARY_SERVICE_REF, fencingTokens),
     ]).toEqual([null, null]);
   });
 
@@ -122,7 +127,7 @@ describe('claiming objects with fencing tokens', () => {
       [reconcilerFencingGuard.wayBack.key]: 'r2',
     });
 
-    expect(buildUnclaimRequest(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)?.body).toHaveLength(2);
+    expect(buildReleaseOwnershipPatch(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)?.body).toHaveLength(2);
   });
 
   test('removes no fencing token from an object that another run has taken over', async () => {
@@ -131,7 +136,7 @@ describe('claiming objects with fencing tokens', () => {
       [reconcilerFencingGuard.holder.key]: 'another run',
     });
 
-    expect(buildUnclaimRequest(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)).toBeNull();
+    expect(buildReleaseOwnershipPatch(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)).toBeNull();
   });
 
   test.each([
@@ -149,7 +154,7 @@ describe('claiming objects with fencing tokens', () => {
 
   test('builds no last-resort patch without both Services', async () => {
     expect(
-      buildLastResortRequest(
+      buildPatchPointingCanaryServiceAtStable(
         await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS),
         buildSplitRoutePlan().target,
         reconcilerFencingGuard,
@@ -315,7 +320,7 @@ describe('chooseRoute', () => {
 
   test('finds no router for an unknown kind', () => {
     expect(
-      findRouterForChoice([mockSplitRouter], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] }),
+      findRouterNamedByRouteInput([mockSplitRouter], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] }),
     ).toBeNull();
   });
 

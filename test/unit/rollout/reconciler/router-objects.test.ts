@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../../src/kube/objects/fencing-tokens.ts';
 import { getCachedObject, type KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { WriteIntent } from '../../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/ports/traffic-router.ts';
 import { buildPlannedWrites, dryRunPlannedWrites } from '../../../../src/preflight/dry-run.ts';
 import { buildPlanDetails } from '../../../../src/preflight/plan-details.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
-import { EMPTY_CACHE, listPollRefs, readObjectsIntoCache } from '../../../../src/rollout/reconciler/observe.ts';
+import { EMPTY_CACHE, listObjectsToPoll, readObjectsIntoCache } from '../../../../src/rollout/reconciler/observe.ts';
 import { checkRouterObjectNamesFree } from '../../../../src/rollout/reconciler/router-objects.ts';
 import { executeWriteIntent } from '../../../../src/rollout/reconciler/write.ts';
 import { formatWatchdogRole } from '../../../../src/rollout/watchdog/role.ts';
@@ -55,7 +55,7 @@ const runWriteIntent = (
     { signal: createUnabortedSignal(), remember: () => undefined },
   );
 
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: buildTrafficSplitFromWeight(500) };
 const listSentWrites = (cluster: FakeCluster) =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
 const buildUnmanagedSibling = (): KubeObject => {
@@ -131,7 +131,7 @@ describe('a sibling route that a router creates', () => {
 });
 
 describe('fencing tokens on a sibling route', () => {
-  const nextRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+  const nextRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
   const getSiblingAnnotations = (cluster: FakeCluster) => cluster.get(SIBLING_ROUTE_REF)?.metadata.annotations;
 
   test('the next run takes over the sibling route’s fencing token', async () => {
@@ -183,7 +183,7 @@ const withDefaultClassName = (cluster: FakeCluster, className: string | undefine
 
 const readTrafficUnlessClassIsSet: TrafficRouter['readTraffic'] = (cache) =>
   asRecord(getCachedObject(cache, SIBLING_ROUTE_REF)?.['spec'])['className'] === undefined
-    ? ok(toWeightOnlyTraffic(0))
+    ? ok(buildTrafficSplitFromWeight(0))
     : problem('the copy has class other');
 
 describe('pre-flight checks of a sibling route', () => {
@@ -302,7 +302,7 @@ test('a light poll reads the sibling route, and the watchdog’s Role names it',
   const plan = buildSiblingRoutePlan();
   const watchdog = { image: 'kubectl:1', serviceAccount: 'canary', afterMs: 60_000 };
 
-  const refs = listPollRefs(
+  const refs = listObjectsToPoll(
     { router: mockSiblingRouter, workload: mockWorkload, guard: reconcilerFencingGuard },
     plan,
     'light',

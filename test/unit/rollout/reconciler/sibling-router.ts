@@ -4,7 +4,10 @@ import {
   buildJsonPatchRequest,
   buildTestOperation,
 } from '../../../../src/kube/objects/json-patch.ts';
-import { buildManagedCreateRequest, buildManagedDeleteRequest } from '../../../../src/kube/objects/managed.ts';
+import {
+  buildTemporaryObjectCreateRequest,
+  buildTemporaryObjectDeleteRequest,
+} from '../../../../src/kube/objects/managed.ts';
 import {
   createObjectRef,
   getCachedObject,
@@ -12,7 +15,7 @@ import {
   type ObjectCache,
 } from '../../../../src/kube/objects/objects.ts';
 import type { Plan } from '../../../../src/model/plan.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/ports/traffic-router.ts';
 import { asRecord } from '../../../../src/util/shape.ts';
 import { ok } from '../../../../src/util/units.ts';
@@ -47,7 +50,7 @@ export const mockSiblingRouter: TrafficRouter = {
   ...mockSplitRouter,
   listCreatedObjects: () => [SIBLING_ROUTE_REF],
   listReads: ({ routes }) => [...routes, SIBLING_ROUTE_REF],
-  readTraffic: (cache) => ok(toWeightOnlyTraffic(readSiblingWeight(cache))),
+  readTraffic: (cache) => ok(buildTrafficSplitFromWeight(readSiblingWeight(cache))),
   planTraffic: (cache, target, desiredTraffic, guard) => {
     const weightPatch = buildJsonPatchRequest(SIBLING_ROUTE_REF, [
       buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, guard.holder), guard.holder.value),
@@ -55,7 +58,12 @@ export const mockSiblingRouter: TrafficRouter = {
     ]);
     if (getCachedObject(cache, SIBLING_ROUTE_REF) !== null)
       return ok(readSiblingWeight(cache) === desiredTraffic.canary ? [] : [weightPatch]);
-    const creation = buildManagedCreateRequest(SIBLING_ROUTE_REF, { fields: { spec: { weight: 0 } } }, target, guard);
+    const creation = buildTemporaryObjectCreateRequest(
+      SIBLING_ROUTE_REF,
+      { fields: { spec: { weight: 0 } } },
+      target,
+      guard,
+    );
     return ok(desiredTraffic.canary === 0 ? [creation] : [creation, weightPatch]);
   },
   planRollback: (cache, _target, { wayBack }) =>
@@ -68,7 +76,7 @@ export const mockSiblingRouter: TrafficRouter = {
           ]),
         ],
   restore: (cache, _target, _original, guard) => {
-    const request = buildManagedDeleteRequest(cache, SIBLING_ROUTE_REF, guard);
+    const request = buildTemporaryObjectDeleteRequest(cache, SIBLING_ROUTE_REF, guard);
     return request === null ? [] : [request];
   },
 };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ObjectCache } from '../../../../src/kube/objects/objects.ts';
 import type { WriteIntent } from '../../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { withoutFencingTokenTests } from '../../../../src/rollout/reconciler/fencing.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from '../../../../src/rollout/reconciler/observe.ts';
@@ -30,7 +30,7 @@ const createClusterAtWeight = (weight: number, annotations = OWN_FENCING_ANNOTAT
     ],
   });
 
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: buildTrafficSplitFromWeight(500) };
 const ROLLBACK_INTENT: WriteIntent = { kind: 'way-back' };
 
 const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: ObjectCache = EMPTY_CACHE) =>
@@ -309,7 +309,7 @@ describe('fencing tokens', () => {
     const planned = mockSplitRouter.planTraffic(
       { objects: new Map(), lists: new Map() },
       buildSplitRoutePlan().target,
-      toWeightOnlyTraffic(500),
+      buildTrafficSplitFromWeight(500),
       reconcilerFencingGuard,
       null,
     );

@@ -1,4 +1,4 @@
-import { buildFencingTokenPath, createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { buildFencingTokenPath, createRolloutFencingTokens } from '../../../../src/kube/objects/fencing-tokens.ts';
 import {
   buildAddOperation,
   buildJsonPatchRequest,
@@ -21,7 +21,7 @@ import { buildGrpcRouteRef, buildHttpRouteRef } from '../../routers/routes.ts';
 import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 
 export const STATE_CONFIG_MAP_UID = 'state-uid';
-export const watchdogFencingGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
+export const watchdogFencingGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r1');
 
 /** The watchdog settings from the job's inputs. */
 export const WATCHDOG_INPUTS: WatchdogSpec = {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { getApiGroup, type KubeObject } from '../../../../src/kube/objects/objects.ts';
-import { selectServedPathKinds } from '../../../../src/preflight/path-kinds.ts';
+import { selectServedRouteKinds } from '../../../../src/preflight/path-kinds.ts';
 import { routers } from '../../../../src/routers/index.ts';
 import { skipperRouter } from '../../../../src/routers/skipper/skipper.ts';
 import { bypassPathsCheck } from '../../../../src/rules/routes/bypass-paths.ts';
@@ -142,7 +142,7 @@ const SPEC_BUILDERS: Readonly<Record<string, RouteSpecBuilder>> = {
   }),
 };
 
-const routeKinds = selectServedPathKinds(
+const routeKinds = selectServedRouteKinds(
   routers.filter(({ workload }) => workload === undefined),
   null,
 );

@@ -5,7 +5,7 @@ import { gitopsCheck } from '../../../../src/rules/gitops/ownership.ts';
 import { capacityCheck } from '../../../../src/rules/workload/capacity.ts';
 import { strategyCheck } from '../../../../src/rules/workload/strategy.ts';
 import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';
-import { checkContainersLeftBehind } from '../../../../src/workloads/deployment/version/images.ts';
+import { checkContainersMissingReleasedImage } from '../../../../src/workloads/deployment/version/images.ts';
 import { buildThreeStepPlan } from '../../rollout/plan.ts';
 import {
   buildClusterIpService,
@@ -44,7 +44,7 @@ test('workload findings are worded as in the golden file', async () => {
       buildClusterIpService('checkout', { app: 'checkout' }),
     ]).findings,
     ...['app:latest', 'app:2'].flatMap((image) =>
-      checkContainersLeftBehind(buildShapeWithInitImage('app:1'), buildShapeWithInitImage(image).containers),
+      checkContainersMissingReleasedImage(buildShapeWithInitImage('app:1'), buildShapeWithInitImage(image).containers),
     ),
   ];
   const text = findings.map(({ rule, message, advice }) => `${rule}: ${message}\n  ${advice?.split('\n')[0]}\n`);

@@ -1,6 +1,6 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../../src/model/rollout.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
@@ -213,7 +213,7 @@ describe('removing the canary', () => {
   });
 
   test('refuses to delete a canary that another run holds, or that lacks the managed-by label', () => {
-    const otherRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+    const otherRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
     const unlabelled = withMetadata(CANARY, { labels: { [workloadGuard.holder.key]: workloadGuard.holder.value } });
 
     expect(planStage(allObjects, { kind: 'remove-canary' }, otherRunGuard).ok).toBe(false);

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { RuleId } from '../../../../src/findings/catalog/index.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
-import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../../src/kube/objects/fencing-tokens.ts';
 import {
   DEPLOYMENT,
   ENDPOINT_SLICE,
@@ -48,7 +48,7 @@ export const buildCheckoutWorkloadRequest = ({
   ...changes,
 });
 
-export const workloadGuard = createFencingGuard(WORKLOAD_NAMESPACE, 'checkout', 'token-1', 'r1');
+export const workloadGuard = createRolloutFencingTokens(WORKLOAD_NAMESPACE, 'checkout', 'token-1', 'r1');
 
 export const buildShopObject = (type: ResourceKind, name: string, rest: Record<string, unknown> = {}): KubeObject => {
   const { metadata, ...fields } = rest;

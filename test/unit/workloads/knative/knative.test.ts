@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../../src/kube/objects/fencing-tokens.ts';
 import { createListRef, type KubeObject, type ObjectCache, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../../src/model/rollout.ts';
 import type { WorkloadRequest } from '../../../../src/ports/workload.ts';
@@ -22,7 +22,7 @@ import {
 } from '../../routers/knative-services.ts';
 import { buildRuleMatcher, stringWithWordsInOrder } from '../deployment/world.ts';
 
-const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const FENCED_METADATA = { annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } };
 
 const request: WorkloadRequest = {

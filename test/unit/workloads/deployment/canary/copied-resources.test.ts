@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../../src/kube/objects/copied-kinds.ts';
-import { createFencingGuard } from '../../../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../../../src/kube/objects/fencing-tokens.ts';
 import { createObjectRef, type KubeObject, type WriteRequest } from '../../../../../src/kube/objects/objects.ts';
 import type { CopiedResource, Target } from '../../../../../src/model/plan.ts';
 import type { WorkloadStage } from '../../../../../src/model/rollout.ts';
@@ -115,7 +115,7 @@ describe('creating and removing copied resources', () => {
   });
 
   test('refuses to replace an object that is unmanaged, held by another run or being deleted', () => {
-    const otherRunGuard = createFencingGuard(WORKLOAD_NAMESPACE, 'checkout', 'token-2', 'r1');
+    const otherRunGuard = createRolloutFencingTokens(WORKLOAD_NAMESPACE, 'checkout', 'token-2', 'r1');
     const foreign = CREATED_COPIES.map((copy) => ({ ...copy, metadata: { ...copy.metadata, labels: {} } }));
     const terminating = CREATED_COPIES.map((copy) => ({
       ...copy,

@@ -1,9 +1,9 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
-import { createFencingGuard } from '../../../../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, POD } from '../../../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../../../src/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../../../src/model/traffic.ts';
 import { replicasRouter } from '../../../../../src/routers/replicas.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import {
@@ -128,7 +128,7 @@ describe("adopting the user's own canary Deployment", () => {
   });
 
   test("fails to patch the user's canary Deployment without this run's fencing token", () => {
-    const otherRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+    const otherRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
 
     expect(() =>
       applyPlannedPatch(
@@ -290,7 +290,7 @@ describe("restoring the user's canary Deployment", () => {
         grown,
         giveBackOriginal,
         REPLICA_SPLIT_TARGET,
-        createFencingGuard('shop', 'checkout', 'token-2', 'r1'),
+        createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1'),
       ),
     ).toMatchObject({
       ok: false,
@@ -374,14 +374,14 @@ describe("a replica split with the user's own canary Deployment", () => {
   test('reads weight 0 and plans no rollback while the canary Deployment runs the previous version', () => {
     expect(replicasRouter.readTraffic(oldVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
-      value: toWeightOnlyTraffic(0),
+      value: buildTrafficSplitFromWeight(0),
     });
     expect(replicasRouter.planRollback(oldVersionCache, REPLICA_SPLIT_TARGET, workloadGuard, original)).toEqual([]);
     expect(
-      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, toWeightOnlyTraffic(0), original),
+      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, buildTrafficSplitFromWeight(0), original),
     ).toMatchObject({ kind: 'reached' });
     expect(
-      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, toWeightOnlyTraffic(4_000), original),
+      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, buildTrafficSplitFromWeight(4_000), original),
     ).toMatchObject({
       kind: 'pending',
     });
@@ -390,7 +390,7 @@ describe("a replica split with the user's own canary Deployment", () => {
   test("derives the weight from the canary Deployment's pods once it has the new image", () => {
     expect(replicasRouter.readTraffic(newVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
-      value: toWeightOnlyTraffic(4_000),
+      value: buildTrafficSplitFromWeight(4_000),
     });
     expect(replicasRouter.planRollback(newVersionCache, REPLICA_SPLIT_TARGET, workloadGuard, original)).toHaveLength(1);
   });
@@ -405,7 +405,7 @@ describe("a replica split with the user's own canary Deployment", () => {
       replicasRouter.readTraffic(buildCacheForTarget(idle, [STABLE, NEW_PAIR, SHARED_SERVICE]), idle, original),
     ).toEqual({
       ok: true,
-      value: toWeightOnlyTraffic(4_000),
+      value: buildTrafficSplitFromWeight(4_000),
     });
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseDeployment } from '../../../../../src/workloads/deployment/read/shape.ts';
-import { checkContainersLeftBehind } from '../../../../../src/workloads/deployment/version/images.ts';
+import { checkContainersMissingReleasedImage } from '../../../../../src/workloads/deployment/version/images.ts';
 import {
   buildClusterIpService,
   buildHealthyDeployment,
@@ -102,7 +102,7 @@ test.each([
   'warns about the container left behind in a manifest with %s and the init container %s',
   (app, migrate, name, image) => {
     expect(
-      checkContainersLeftBehind(
+      checkContainersMissingReleasedImage(
         buildDeploymentWithImages('app:1', 'app:1'),
         buildDeploymentWithImages(app, migrate).containers,
       ),
@@ -112,7 +112,7 @@ test.each([
 
 test('does not warn if a manifest gives both containers the same image', () => {
   expect(
-    checkContainersLeftBehind(
+    checkContainersMissingReleasedImage(
       buildDeploymentWithImages('app:1', 'app:1'),
       buildDeploymentWithImages('app:2', 'app:2').containers,
     ),
