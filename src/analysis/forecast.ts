@@ -67,7 +67,7 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
   judgement: plan.judgement,
   sampleMs: plan.timings.sampleMs,
   scrapeMs: plan.timings.minWindowMs / 4,
-  ...getTimeBucketForecastTimings(plan),
+  ...getTimingsOfDelayedProvider(plan),
   ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.ahead?.metrics.includes(name)) && {
     sampleMs: DIRECT_SCRAPE_INTERVAL_MS,
     scrapeMs: DIRECT_SCRAPE_INTERVAL_MS,
@@ -78,7 +78,7 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
  * If one metrics provider reports late and in time buckets, the forecast assumes that timing for all metrics. It then
  * never promises a faster detection than the rollout can deliver.
  */
-const getTimeBucketForecastTimings = (plan: Plan): Partial<ForecastSchedule> => {
+const getTimingsOfDelayedProvider = (plan: Plan): Partial<ForecastSchedule> => {
   const provider = findDelayedMetricsProviderToAwait({
     ...plan,
     metrics: plan.metrics.filter(({ kind }) => kind === 'counted'),

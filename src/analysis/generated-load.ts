@@ -77,7 +77,7 @@ const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly st
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
 };
 
-const subtractLoadFromCounters = (
+const subtractGeneratedRequestsFromCounters = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string,
@@ -105,7 +105,11 @@ const subtractLoadFromCounters = (
  * Subtracts generated requests from a latency histogram. The latency that the pod measured for them is unknown, so
  * every bucket loses the same share.
  */
-const subtractLoadFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
+const subtractGeneratedRequestsFromHistogram = (
+  reading: ScrapeReading,
+  maxRequests: number,
+  route: string,
+): ScrapeReading => {
   const routeRequests = reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0;
   const amount = Math.min(maxRequests, routeRequests);
   if (amount <= 0) return reading;
@@ -136,8 +140,8 @@ const subtractGeneratedLoadFromScrape = (
     let toSubtract = debt + newRequests.length;
     for (const route of listRoutesForPath(rest, path)) {
       const next = isHistogram
-        ? subtractLoadFromHistogram(rest, toSubtract, route)
-        : subtractLoadFromCounters(rest, toSubtract, route, status);
+        ? subtractGeneratedRequestsFromHistogram(rest, toSubtract, route)
+        : subtractGeneratedRequestsFromCounters(rest, toSubtract, route, status);
       [toSubtract, rest] = [toSubtract - (rest.requests - next.requests), next];
     }
     // Requests that were sent close to the scrape time may only appear in the next scrape.

@@ -190,7 +190,10 @@ const findMeanOrTailSlowdown = (
   return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
 };
 
-/** Finds a relevant increase of the mean latency for the report, regardless of the evidence score. */
+/**
+ * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds. The report shows it regardless
+ * of the evidence score.
+ */
 export const findReportableSlowdown = (spec: LatencySpec, { started }: LatencyProfiles): Slowdown | null =>
   findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, RELEVANT_SLOWDOWN.factor, true), false);
 

@@ -4,7 +4,7 @@ import { runControlCommand, runReleaseCommand } from '../commands/dispatch.ts';
 import { authorizeCommandActor, findReleaseDenialReason } from '../github/actor.ts';
 import { findCommentRolloutMismatch } from '../github/chatops.ts';
 import { type CommandThread, createCommentCommandResponder } from '../github/command-reply.ts';
-import { withPullRequestOfCommit } from '../github/comment.ts';
+import { fetchPullRequestIntoRunContext } from '../github/comment.ts';
 import { resolvePullRequestHead } from '../github/context.ts';
 import { withRateLimitRetry } from '../github/retrying-client.ts';
 import type { RunOutcome } from '../model/outcome.ts';
@@ -78,7 +78,7 @@ const authoriseAndRunRelease = async (
       );
   }
   const context = await timeouts.withShortTimeouts(async () =>
-    withPullRequestOfCommit(github, await resolvePullRequestHead(github, run.context)),
+    fetchPullRequestIntoRunContext(github, await resolvePullRequestHead(github, run.context)),
   );
   if (spec.command === 'run') {
     const denial = await findReleaseDenialReason(context, github);

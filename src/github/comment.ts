@@ -374,7 +374,7 @@ const findPullRequestNumber = async (
  * Adds the pull request that contains the run's commit to the context. `/canary` comments on that pull request can then
  * control the rollout. If the lookup fails, the pull request stays unknown, and comments cannot control the rollout.
  */
-export const withPullRequestOfCommit = async (
+export const fetchPullRequestIntoRunContext = async (
   client: GitHubClient | null,
   context: RunContext,
 ): Promise<RunContext> => {

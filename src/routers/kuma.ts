@@ -85,7 +85,7 @@ const getMeshRouteSpec = (object: KubeObject): MeshRouteSpec => asRecord(object[
 interface KumaServiceReference extends ServiceHost {
   /** The field of the backendRef that names the Service. */
   readonly field: 'name' | 'labels';
-  /** Builds the value of that field for another Service in the same namespace. */
+  /** Builds the backendRef's `name` or `labels` for another Service in the same namespace. */
   readonly valueForService: (service: string) => Json;
 }
 

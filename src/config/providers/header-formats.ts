@@ -51,7 +51,7 @@ export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
   const contentLines = flattenNestedHeaderYaml(lines.filter(({ text: line }) => line !== '' && !line.startsWith('# ')));
   return contentLines.flatMap(({ text: lineText, line }, index) => {
     const [previousLine, nextLine] = [contentLines[index - 1]?.text ?? '', contentLines[index + 1]?.text ?? ''];
-    return parseHeadersWithAdjacentLines(lineText, previousLine, nextLine).map((header) => ({ text: header, line }));
+    return parseHeadersThatMaySpanLines(lineText, previousLine, nextLine).map((header) => ({ text: header, line }));
   });
 };
 
@@ -59,7 +59,7 @@ export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
  * Parses the headers that start on a line. A `username:` and `password:` pair, or a `name:` and `value:` pair, spans
  * two lines and is returned for the first of them.
  */
-const parseHeadersWithAdjacentLines = (line: string, previousLine: string, nextLine: string): readonly string[] => {
+const parseHeadersThatMaySpanLines = (line: string, previousLine: string, nextLine: string): readonly string[] => {
   const [user, password] = [USER_KEY.exec(line)?.[1], PASSWORD_KEY.exec(nextLine)?.[1]];
   if (user !== undefined && password !== undefined)
     return [formatBasicAuthHeader(`${stripSurroundingQuotes(user)}:${stripSurroundingQuotes(password)}`)];

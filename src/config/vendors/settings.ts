@@ -39,7 +39,10 @@ const parseSettingPairs = (
   return pairs;
 };
 
-/** Reads `store-settings`. Missing and invalid settings fall back to the vendor's defaults. */
+/**
+ * Reads `store-settings`. An optional setting that is missing gets the vendor's default. An invalid or missing required
+ * setting is reported as an error, and gets a placeholder value so that parsing can continue.
+ */
 export const readVendorSettings = (
   reader: ConfigReader,
   kind: ProviderKind,

@@ -57,8 +57,8 @@ export const isAwaitingDelayedData = (rollout: Rollout, { store }: MetricSpec, {
   store !== undefined && nextAt <= getProviderDataReadyTime(rollout);
 
 /**
- * Describes the data that the metrics provider still lacks. Returns null if nothing is missing, or if the metric does
- * not need it.
+ * Describes the data that the metrics provider still lacks. Returns null if nothing is missing, or if
+ * `on-no-data: ignore` lets the step end without the data.
  */
 export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
   const { store, name, onNoData } = spec;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createGitHubClient } from '../../../src/github/client.ts';
-import { withPullRequestOfCommit } from '../../../src/github/comment.ts';
+import { fetchPullRequestIntoRunContext } from '../../../src/github/comment.ts';
 import { parseCommentEvent } from '../../../src/github/comment-event.ts';
 import type { RunContext } from '../../../src/github/context.ts';
 import { buildGitHubReporters } from '../../../src/github/reporters.ts';
@@ -148,11 +148,11 @@ describe('a rollout that another run started', () => {
   });
 });
 
-describe('withPullRequestOfCommit', () => {
+describe('fetchPullRequestIntoRunContext', () => {
   const lookUpPullRequest = async (status: number, body: unknown) => {
     const github = await startScriptedGitHub(() => ({ status, body }));
     const context = buildTestRunContext({ pullRequest: null });
-    const resolvedContext = await withPullRequestOfCommit(
+    const resolvedContext = await fetchPullRequestIntoRunContext(
       createGitHubClient({ token: 't', apiUrl: github.url, retryMs: 1 }),
       context,
     );
@@ -182,15 +182,15 @@ describe('withPullRequestOfCommit', () => {
       retryMs: 1,
     });
 
-    expect(await withPullRequestOfCommit(shortTimeoutClient, context)).toEqual(context);
+    expect(await fetchPullRequestIntoRunContext(shortTimeoutClient, context)).toEqual(context);
     await github.close();
   });
 
   test('skips the pull request lookup if the event names one, or if there is no token', async () => {
     const context = buildTestRunContext({ pullRequest: 7 });
 
-    expect(await withPullRequestOfCommit(createTestClient(), context)).toBe(context);
-    expect(await withPullRequestOfCommit(null, buildTestRunContext({ pullRequest: null }))).toMatchObject({
+    expect(await fetchPullRequestIntoRunContext(createTestClient(), context)).toBe(context);
+    expect(await fetchPullRequestIntoRunContext(null, buildTestRunContext({ pullRequest: null }))).toMatchObject({
       pullRequest: null,
     });
     expect(server.calls).toEqual([]);

@@ -75,9 +75,9 @@ export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash:
 /**
  * Chooses the value of the pod template annotation that identifies a revision of an Argo Rollout.
  *
- * If a formerly stable ReplicaSet has the same images, its value is reused, because Argo Rollouts only does a fast
- * rollback to an identical template. A failed ReplicaSet's value is never reused, because that would skip the analysis
- * too.
+ * Argo Rollouts skips the analysis when a template is identical to an earlier one. For a fast rollback, the annotation
+ * of a formerly stable ReplicaSet with the same images is therefore reused. A failed ReplicaSet's annotation is never
+ * reused, so that its version is analysed again.
  *
  * Argo Rollouts does not record which ReplicaSets were stable. Each new value therefore ends in the hash of the stable
  * ReplicaSet that it replaces.
