@@ -4,22 +4,28 @@ import { asArray, asRecord } from '../util/shape.ts';
 import type { BasisPoints, VersionRole } from '../util/units.ts';
 
 /**
- * The resource usage and logged errors of both versions' pods when the steps ended. They appear in the report, and do
- * not affect the verdict.
+ * Both versions' resource usage and the canary's logged errors, read when the steps end or a rollback starts. They
+ * appear in the report, and do not affect the verdict.
  */
 export interface PodDiagnostics {
-  /** The canary weight when the diagnostics were collected. */
+  /** The weight of the last step that was started, or 0 if there was none. */
   readonly weight: BasisPoints;
   readonly usage: Readonly<Record<VersionRole, PodResourceUsage | null>>;
   readonly errors: readonly LogErrorGroup[];
 }
 
-/** A group of error log lines that differ only in numbers, ids and quoted values. The text is untrusted. */
+/**
+ * A group of the canary's error log lines that differ only in numbers, ids and quoted values. Structured lines are
+ * compared by their message fields alone, such as `msg` and `error`. The text is untrusted.
+ */
 export interface LogErrorGroup {
-  /** The first line of the group, exactly as it was logged. */
+  /** The first line of the group, cut to 2,000 characters and without ANSI colour codes. */
   readonly line: string;
   readonly count: number;
-  /** True if stable logged no error of this kind. It is null if stable's log could not be read. */
+  /**
+   * True if the logs that were read from stable have no error of this kind. Only the recent lines of a few pods are
+   * read. It is null if none of stable's logs could be read.
+   */
   readonly isNew: boolean | null;
 }
 

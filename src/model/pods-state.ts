@@ -4,12 +4,15 @@ import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts'
 
 const trackedPodSchema = z.object({
   name: textSchema,
-  /** The restart count of each container, including sidecars. */
+  /** The restart count of each container, followed by those of the init containers, which include sidecars. */
   restarts: z.array(countSchema).max(1000),
   isReady: z.boolean(),
-  /** When the pod's readiness last changed, by the node's clock. */
+  /**
+   * When the pod's readiness last changed, as the condition's `lastTransitionTime`, or '' if it has none. A new value
+   * reveals that the pod was unready between two polls.
+   */
   changed: textSchema,
-  /** The number of restarts since the pod was first seen ready. */
+  /** The number of restarts since the pod was first seen ready. Containers that restart together count once. */
   restarted: countSchema,
   /**
    * True if the pod's current loss of readiness has been counted as a readiness failure. If a restart follows, that
@@ -17,16 +20,22 @@ const trackedPodSchema = z.object({
    */
   isDown: z.boolean(),
 });
-/** A pod's readiness and restart counts at the last poll. */
+/** A pod's readiness and restart counts when the pods were last read. Tracking starts once the pod is seen ready. */
 export type TrackedPod = Infer<typeof trackedPodSchema>;
 
 const podFailureCountsSchema = z.object({
   pods: z.array(trackedPodSchema).max(1000),
-  /** The number of restarts of the version's pods during the rollout. */
+  /**
+   * The number of restarts of the version's pods during the rollout. Restarts before a pod was first seen ready are not
+   * counted, and containers of one pod that restart together count once.
+   */
   restarts: countSchema,
-  /** How often a pod became unready without a restart, which means that its readiness probe failed. */
+  /**
+   * How often a pod became unready without a restart, which is taken as a failed readiness probe. The count drops again
+   * if the pod restarts while it is still unready.
+   */
   unready: countSchema,
-  /** The termination reason of the container that restarted most recently. */
+  /** The termination reason of the last counted restart, such as `OOMKilled`. It is '' if there is none. */
   end: textSchema,
 });
 /** The restarts and readiness failures of one version's pods during the rollout. */

@@ -15,14 +15,14 @@ export interface ProviderQuery {
   readonly isFailures?: boolean;
 }
 
-/** The values of the `store-settings` input, with defaults applied. */
+/** The provider's own keys of the `store-settings` input, with defaults applied. Excludes `bucket` and `delay`. */
 export type ProviderSettings = Readonly<Record<string, string>>;
 
 export interface ProviderSetting {
   readonly example: string;
   /**
-   * The pattern that the setting's value must match. It must not allow characters with a special meaning in URLs or
-   * queries, because the value is inserted there unescaped.
+   * The pattern that the setting's value must match. The value may be inserted unescaped into a URL or a query, so the
+   * pattern must not allow characters that would change their structure.
    */
   readonly form: RegExp;
   /** The default value. If unset, the setting is required. A default of '' makes it optional. */
@@ -54,7 +54,7 @@ export interface ProviderKind extends TimeBuckets {
    * service proxy.
    */
   readonly inCluster?: true;
-  /** The HTTP headers that the provider requires on every request. */
+  /** The names of the HTTP headers that the user must supply, such as an API key in `store-headers`. */
   readonly headers?: readonly string[];
   /**
    * How to log in to the metrics provider. `cloud` is the cloud whose credentials it uses. `service` is the AWS service
@@ -69,7 +69,10 @@ export interface ProviderKind extends TimeBuckets {
   readonly perRequest: number;
   /** Returns true for a query that must be sent in a request of its own. */
   readonly isAlone?: (query: ProviderQuery) => boolean;
-  /** Returns a definite error in a query as the user wrote it, together with a fix. Returns null if there is none. */
+  /**
+   * Returns a definite error in a query as the user wrote it, together with a fix. Returns null if there is none. It
+   * also runs on every poll, to reject an unsafe query from an edited state ConfigMap.
+   */
   readonly findQueryError?: (query: ProviderQuery) => string | null;
   /**
    * Returns a warning about a likely mistake in a query, or null. The second argument has the queries of all metrics.

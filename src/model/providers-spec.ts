@@ -2,13 +2,20 @@ import type { AuthSpec } from './auth-spec.ts';
 import type { TimeBuckets } from './buckets.ts';
 import type { WebSpec } from './endpoint.ts';
 
-/** The sources of a rollout's metrics. If there are metrics, at least one source is set. */
+/**
+ * The sources of a rollout's metrics. All may be unset even if there are metrics. For example, the External Metrics API
+ * needs no source, and a command on an existing rollout may lack the inputs.
+ */
 export interface SourcesSpec {
   readonly prometheus: PrometheusSpec | null;
-  /** How to scrape the metrics endpoints of the application's pods directly. */
+  /**
+   * How to scrape the metrics endpoints of the application's pods directly. It is null if `scrape` is unset or off. If
+   * it is unset, `withDirectScrape` may still scrape the pods in addition to Prometheus.
+   */
   readonly scrape: ScrapeSpec | null;
   /**
-   * True with `scrape: off`. The pods are then never scraped directly, not even in addition to the metrics provider.
+   * True with `scrape: off`. The application's pods are then never scraped directly, not even in addition to
+   * Prometheus. It does not affect `scrapeRouter`.
    */
   readonly scrapeOff?: true;
   /** How to scrape the router's own pods, which are found through their Service. */
@@ -64,7 +71,7 @@ export interface PrometheusSpec {
         readonly path?: string;
       };
   readonly headers: readonly (readonly [name: string, value: string])[];
-  /** The CA certificate to trust, in PEM format. */
+  /** The CA certificates to trust instead of the system's, in PEM format. If null, the system's are used. */
   readonly ca: string | null;
   readonly login?: AuthSpec;
 }

@@ -20,13 +20,14 @@ export interface QueryLanguage {
     readonly within: RegExp;
     /**
      * True if the query language anchors regular expressions itself, so that they must match the whole value. Otherwise
-     * the action adds `^` and `$` when it fills in a placeholder.
+     * the action adds `^` if a placeholder starts the expression or an alternative, and `$` if it ends one.
      */
     readonly isWhole: boolean;
     readonly example: string;
   };
   /**
-   * Formats the regular expression of `{{pods}}` for use outside of quotes. If unset, the placeholder must be quoted.
+   * Formats the regular expression of `{{pods}}` for use outside of quotes. If unset, the placeholder must be quoted or
+   * inside one of the query's regular expressions.
    */
   readonly barePods?: (expression: string) => string;
   /**
@@ -116,8 +117,9 @@ const NAME_DELIMITER_PATTERN = /^(?:[./:,]|\\"|\s+["'`])/;
  */
 const LITERAL_COMPARISON_PATTERN = /(?:(?<![~|])[=:]|\blike)\s*["'`]$/i;
 /**
- * The placeholders whose value differs between stable and the canary. The canary's value contains a hyphen, as in
- * `checkout-canary`, which a query language may read as an operator unless it is quoted.
+ * The placeholders whose value is a name that differs between stable and the canary. `{{pods}}` and `{{target-group}}`
+ * also differ, but are not listed. The canary's name contains a hyphen, as in `checkout-canary`, which a query language
+ * may read as an operator unless it is quoted.
  */
 const VERSION_SPECIFIC_PLACEHOLDERS = ['deployment', 'service'];
 

@@ -80,11 +80,20 @@ export const reasonCodeSchema = z.custom<ReasonCode>(
 export const reasonSchema = z.object({
   code: reasonCodeSchema,
   text: textSchema,
-  /** The name of the metric that failed or had no data. */
+  /**
+   * The name of the metric that failed or had no data, or null. It need not be in the plan's metrics: it can also be
+   * `pods`, a metric of the generated load, or a metric of Flagger or Argo Rollouts.
+   */
   metric: textSchema.nullable(),
-  /** The additional check of a metrics preset, such as `client-errors` or `per-route`, that caused the failure. */
+  /**
+   * The additional check of a metrics preset, such as `client-errors` or `per-route`, that caused the failure.
+   * `checkCanaryIdleAfterSwitch` also sets `no-users`, even for a metric that is not from a preset.
+   */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
-  /** With the code `superseded`, true if the newer release requests the version that stable already runs. */
+  /**
+   * With the code `superseded`, true if the newer release requests the version that stable already runs. It is only set
+   * if the user's own deploy step updates stable.
+   */
   isRevert: flagSchema,
 });
 /** A reason code, together with the sentence that is shown to the user. */
