@@ -1,5 +1,5 @@
-// Types and schemas for a release with the `helm`, `apply` or `followers` input. The saved rollout state lists the
-// released objects by name, and never holds their content.
+// Types and schemas for a release with the `helm`, `apply`, `followers` or `migrations` input. The saved application
+// plan lists the released objects by name, and never holds their content.
 import { z } from 'zod';
 import { reasonSchema } from './reason.ts';
 import {
@@ -32,7 +32,10 @@ export interface ApplicationSpec {
   readonly migrations: readonly string[];
   /** The label selector of the `prune` input. */
   readonly prune: string | null;
-  /** The digest that identifies the release. It is set once the release's files have been read. */
+  /**
+   * The digest that identifies the release. It is set once the release's files have been read. It stays unset for
+   * `command: rollback`.
+   */
   readonly digest?: string;
   /**
    * The digest that this action computed for the same Helm chart at commit bbafa646. A rollout that was started by that
@@ -63,7 +66,9 @@ const changeSchema = z.object({
   action: z.enum(['create', 'update', 'restart', 'delete']),
   /**
    * When the change is applied. `before`: before the canary starts. `canary`: as part of the canary, which tests it.
-   * `after`: after stable is updated. `last`: once the workloads in the `followers` input are ready.
+   * `after`: after stable is updated. `last`: once the workloads that change in `after` are ready. Deletions, routes
+   * and autoscalers are `last`. With `helm`, the upgrade itself applies the `after` and `last` changes, except for
+   * restarts.
    */
   when: z.enum(['before', 'canary', 'after', 'last']),
   /** The images to set on a workload that the `followers` input lists for updating after the promotion. */
@@ -96,38 +101,54 @@ const migrationSchema = z.object({
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
   /**
-   * The ID of this execution of the migration, written to an annotation on its Job or hook. If the object already
-   * exists with this ID, the migration is not run again.
+   * The ID by which a migration that has already run is recognised, written to an annotation on its object. For a Helm
+   * hook, it is the rollout ID and `when`. For any other Job, it is the release's digest. A later rollout with the same
+   * digest runs that Job again only if it failed or no longer exists.
    */
   mark: textSchema,
-  /** True if a Job or Helm hook left behind by an earlier release is deleted before the migration creates it again. */
+  /**
+   * True if a Job or Helm hook left behind by an earlier release is deleted before the migration creates it again. A
+   * hook that may hold data is kept instead.
+   */
   replaces: z.boolean(),
   /** The results after which the migration's object is deleted, as a Helm hook's delete policy requests. */
   deleteOn: z.array(z.enum(['succeeded', 'failed'])).max(2),
   /**
-   * The migration Job's `ttlSecondsAfterFinished`. It is set only after the Job's result has been saved, so that
-   * Kubernetes cannot delete the Job too early.
+   * The migration Job's `ttlSecondsAfterFinished`. The Job is created without it, so that Kubernetes cannot delete the
+   * Job too early. It is added to the Job after the result has been saved.
    */
   ttl: countSchema.exactOptional(),
   /** The time limit of a Helm hook, which is Helm's `--timeout`. Unset for other migrations. */
   timeoutMs: durationSchema.exactOptional(),
 });
-/** A Job that the user lists as a migration, or a Helm hook of any kind. */
+/**
+ * A Job that the user lists as a migration, or a Helm hook of any kind that the action runs itself. With `apply`, a Job
+ * with Helm's `pre-upgrade` or Argo CD's `PreSync` annotation is also a migration.
+ */
 export type PlannedMigration = Infer<typeof migrationSchema>;
 
 export const applicationSchema = z.object({
-  /** The input that defines the released objects. */
+  /**
+   * The input that defines the released objects. It is `followers` whenever the release uses neither `helm` nor
+   * `apply`, even if only `migrations` is set.
+   */
   via: z.enum(['helm', 'apply', 'followers']),
   /**
    * The digest of the release's files and inputs. A later workflow job whose files have a different digest does not
-   * apply them, because they belong to a different release.
+   * apply them, because they belong to a different release. For `command: rollback`, it is the digest of the rollout
+   * ID.
    */
   digest: textSchema,
-  /** With `command: rollback`, the digest of the release that is being undone. */
+  /**
+   * With `command: rollback`, the digest of the release that is being undone. Unset for a Helm rollback, which sets
+   * `helm.rollbackTo` instead.
+   */
   undoes: textSchema.exactOptional(),
   /** The objects that the release creates, updates, restarts or deletes. */
   changes: z.array(changeSchema).max(MAX_APPLICATION_CHANGES),
-  /** The ConfigMaps and Secrets that are copied for the canary's pods. */
+  /**
+   * The ConfigMaps and Secrets that are copied for the canary's pods. Without `helm`, migration Jobs read copies too.
+   */
   copies: z.array(configCopySchema).max(200),
   migrations: z.array(migrationSchema).max(200),
   /**
@@ -135,7 +156,7 @@ export const applicationSchema = z.object({
    * template.
    */
   restartsStable: flagSchema,
-  /** True if this release creates stable, which has never been ready before. */
+  /** True if this release creates stable, or retries a first release that did not complete. */
   isFirst: flagSchema,
   /** The Helm release. Unset if the application is not released with `helm`. */
   helm: z
@@ -153,12 +174,14 @@ export const applicationSchema = z.object({
       isServerSide: flagSchema,
       /**
        * True if the Helm chart generates values, such as a random password. Each rendering would produce new ones, so
-       * the rollout keeps the values from the first rendering.
+       * the rollout keeps the values from the first rendering. Unset for a release without a canary that writes nothing
+       * before Helm runs.
        */
       hasGenerated: flagSchema,
       /**
-       * True if a hook of the chart may hold data, such as a volume, that deleting it would destroy. Helm then gets
-       * `--no-hooks`, and the action runs the hooks itself.
+       * True if a hook of the chart may hold data, such as a volume, that deleting it would destroy. With `--atomic`,
+       * the deployed revision's rollback hooks count too. Helm then gets `--no-hooks`, and the action runs the hooks
+       * itself. Unset for a first install.
        */
       guardsHooks: flagSchema,
       /**
@@ -173,13 +196,19 @@ export type PlannedApplication = Infer<typeof applicationSchema>;
 
 export const applicationProgressSchema = z.object({
   /**
-   * The start time of each task, such as a migration or the Helm upgrade, by task key. A task is recorded only if a
-   * workflow job that resumes the rollout needs to know that it started.
+   * The start time of each task, such as a migration or the Helm upgrade, by task key. A task is recorded only if its
+   * start must be saved before it runs, or once it has to wait.
    */
   started: z.record(textSchema, instantSchema),
-  /** The keys of the tasks that have finished. */
+  /**
+   * The keys of the tasks that have finished. A failed `revert` or `clean-up` task is listed too, so that it is not
+   * repeated.
+   */
   done: z.array(textSchema).max(6 * MAX_APPLICATION_CHANGES),
-  /** Set if stable has the new version, but the rest of the release failed or has not been applied yet. */
+  /**
+   * Set if stable has the new version, but Helm or a task after the promotion failed. The remaining changes are then
+   * not applied.
+   */
   failure: reasonSchema.exactOptional(),
 });
 export type ApplicationProgress = Infer<typeof applicationProgressSchema>;
@@ -213,7 +242,9 @@ export const releaseRecordSchema = z.object({
   template: textSchema.exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),
   migrations: z.array(textSchema).max(200),
-  /** True if all workloads in `followers`, which are updated after the promotion, became ready. */
+  /**
+   * True once all changes are applied, the changed workloads are ready and the post-upgrade migrations have finished.
+   */
   isComplete: flagSchema,
 });
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;

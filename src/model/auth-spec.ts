@@ -3,8 +3,8 @@ import type { Ms } from '../util/units.ts';
 export type Cloud = AuthSpec['cloud'];
 
 /**
- * The cloud identity that queries a metrics provider. It contains no secret. Fields that are null are taken from the
- * job's environment.
+ * The cloud identity that queries a metrics provider. It contains no secret. Fields that are null fall back to the
+ * job's environment or to a default.
  */
 export type AuthSpec = AwsAuth | GoogleAuth | AzureAuth;
 

@@ -3,7 +3,7 @@ import type { Ms } from '../util/units.ts';
 import { countSchema, durationSchema, type Infer, pollIntervalSchema, textSchema } from './schema.ts';
 
 export const plannedProviderSchema = z.object({
-  /** The provider's name, as written in the `store` input. */
+  /** The canonical name of the provider that the `store` input selects, such as `datadog`. */
   name: textSchema,
   /** The length of one time bucket. */
   bucketMs: pollIntervalSchema,

@@ -18,15 +18,19 @@ export const plannedCheckSchema = z.object({
 });
 
 /**
- * A smoke test: a GET request that the rollout sends to a canary pod. It must pass before the canary gets user traffic.
+ * A smoke test: a GET request that the rollout sends to a canary pod. It runs before the canary gets user traffic, and
+ * again at each step. With `route: replicas`, it first runs at the first step.
  */
 export interface SmokeCheck extends Omit<Infer<typeof plannedCheckSchema>, 'port' | 'scheme'> {
-  /** The pod port to call. If null, the Service's target port is used. */
+  /**
+   * The pod port to call. If null, the Service's target port is used, or the first container port if there is no
+   * Service.
+   */
   readonly port: string | null;
   readonly scheme: 'http' | 'https' | null;
 }
 
-/** The result of running the smoke tests against the canary. */
+/** The result of running the smoke tests against the canary, or against stable during pre-flight. */
 export type SmokeOutcome =
   | { readonly kind: 'passed' }
   | { readonly kind: 'failed'; readonly why: string }
@@ -44,11 +48,14 @@ const workflowFileSchema = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\
 export const plannedWorkflowSchema = z.object({
   /** The workflow's file name, or the workspace path of a Job manifest. */
   file: workflowFileSchema,
-  /** The time limit from requesting the check until it ends, including any time that it spends waiting. */
+  /**
+   * The time limit from requesting the check until it ends. Time in a queue counts. Time lost to GitHub's rate limit or
+   * to a takeover does not.
+   */
   withinMs: durationSchema,
   /**
    * When the workflow or Job check runs. With `start`, it runs once before the canary gets user traffic. With
-   * `weights`, it also runs at each weight.
+   * `weights`, it also runs at each weight. With `route: replicas`, the first run is at the first step.
    */
   at: z.enum(['start', 'weights']),
   /** The branch or tag that the workflow runs on. It is '' for a Job. */
@@ -73,7 +80,7 @@ export const isJobCheck = ({ file }: Pick<WorkflowCheck, 'file'>): boolean => fi
 export const describeCheckKind = (check: Pick<WorkflowCheck, 'file'>): string =>
   isJobCheck(check) ? 'Job' : 'workflow';
 
-/** The names of the inputs that are passed to a workflow check. */
+/** The names of the inputs that a workflow check can receive. A workflow gets only the inputs that it declares. */
 export const WORKFLOW_INPUT_NAMES = [
   'check-id',
   'rollout',
@@ -111,7 +118,7 @@ export const requestedCheckSchema = z.object({
    * - `dropped`: its result is not needed any more, so it was cancelled.
    */
   state: z.enum(['asked', 'started', 'unheard', 'passed', 'failed', 'unasked', 'dropped']),
-  /** The workflow run. It is null until the run exists and has been found. */
+  /** The workflow run. It is null until the run exists and has been found, and always null for a Job check. */
   run: workflowRunSchema.nullable(),
   /**
    * The reason why a workflow or Job check is waiting, has ended or could not start. It is null if there is nothing to
@@ -121,8 +128,8 @@ export const requestedCheckSchema = z.object({
   /** The earliest time at which the check is polled again. */
   nextAt: instantSchema,
   /**
-   * The time for which GitHub's rate limit kept the check from being started or polled. It does not count towards the
-   * check's `within` limit.
+   * The time for which GitHub's rate limit kept the check from being started or polled, plus a grace period for each
+   * delay. It does not count towards the check's `within` limit.
    */
   rateLimitedMs: z.number().min(0).exactOptional(),
 });

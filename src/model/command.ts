@@ -11,13 +11,20 @@ export interface RolloutCommand {
   /** The rollout that the command is for. If null, it applies to whichever rollout is in progress. */
   readonly rolloutId: string | null;
   /**
-   * Who sent the command, in the sender's own words: a login, or `octocat (https://…)`. It is null for a command
-   * written with kubectl. The text is untrusted.
+   * The login of the user who sent the command. It is null if the sender is unknown, as for a kubectl command without
+   * the `command-by` annotation. The text is untrusted.
    */
   readonly by: string | null;
-  /** Distinguishes two otherwise identical commands. It is null if the annotation was written by hand. */
+  /**
+   * Distinguishes two otherwise identical commands. It is null for a hand-written annotation, until a job receives the
+   * command and gives it a `by-hand-…` id.
+   */
   readonly id: string | null;
-  /** The raw annotation value, which is removed once the command is applied. */
+  /**
+   * The text that identifies the command's annotation, which is removed once the command is applied or rejected. It is
+   * the annotation's value, followed by the value of `command-id` if that annotation exists. A command that was never
+   * an annotation has its name here.
+   */
   readonly raw: string;
 }
 
@@ -29,7 +36,7 @@ export interface RecordedCommand extends RolloutCommand {
   readonly at: Ms;
   /** Why the command was rejected, or null if it was applied. */
   readonly refused: string | null;
-  /** True once the command's annotation has been removed. */
+  /** True once the command's annotation has been removed. Always true for a Flagger or Argo Rollouts release. */
   readonly acknowledged: boolean;
 }
 
@@ -40,7 +47,7 @@ const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
 
 /**
  * Appends the workflow step and the run attempt to a command's id, so that a re-run can find the command that it sent
- * before.
+ * before. Returns the id unchanged for a pull request comment, or if the run has no `order`.
  */
 export const appendWorkflowStepToCommandId = (id: string, run: RunAttempt): string =>
   getWorkflowStepKey(run) === null ? id : `${id}.${getWorkflowStepKey(run)}.${run.attempt ?? 1}`;

@@ -3,8 +3,8 @@ import { type Infer, textSchema } from './schema.ts';
 
 export const metricEndpointSchema = z.union([
   /**
-   * A JSON endpoint at `https://…`, at `service://…`, or at a path below the `web` input. The metric's queries are
-   * paths into the JSON response.
+   * A JSON endpoint at `https://…`, `http://…` or `service://…`, or at a path below the `web` input. The metric's
+   * queries are paths into the JSON response.
    */
   z.object({ kind: z.literal('web'), url: textSchema }),
   /**

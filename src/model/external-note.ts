@@ -19,7 +19,10 @@ export const RELEASE_NOTE_ANNOTATION = `${ANNOTATION_PREFIX}release`;
 /** The version that Flagger or Argo Rollouts is releasing, while this action watches. */
 export interface FollowedRevision {
   readonly images: readonly ContainerImage[];
-  /** The value of the revision annotation. If null, the pod template has none, and the images identify the revision. */
+  /**
+   * The value of the revision annotation. It is null if the pod template has none, or if a GitOps tool writes the
+   * template. The images alone then identify the revision.
+   */
   readonly mark: string | null;
   /**
    * Values from the status of the Flagger Canary or Argo Rollout when the action began to follow the release. The keys
@@ -49,7 +52,10 @@ export interface ReleaseNote
    * When the last workflow job that watched the release ended. Null while a job is watching, or if that job was lost.
    */
   readonly leftAt: Ms | null;
-  /** The steps that had been observed when the last workflow job stopped watching the release. */
+  /**
+   * The steps that had been observed when the last workflow job stopped watching the release, or when `command: sweep`
+   * last reported it.
+   */
   readonly steps: readonly StepRecord[];
   /**
    * A fingerprint of the release's phase, step and other status, as last reported to the pull request. `command: sweep`

@@ -35,14 +35,14 @@ export interface ExternalReleaseStatus {
     | 'rolled-back'
     | 'superseded'
     | 'stuck';
-  /** The index of the step whose weight is in effect, or -1 if there is none. */
+  /** The index of the step whose weight is in effect. It is -1 in every phase other than `stepping`. */
   readonly step: number;
   /** The canary weight, or null if the controller does not report it. */
   readonly weight: BasisPoints | null;
   readonly wait: 'paused' | 'approval' | null;
   /**
-   * Describes what Flagger or Argo Rollouts is doing or waiting for. Null if there is nothing to add to `phase`. The
-   * text is untrusted.
+   * Describes what Flagger or Argo Rollouts is doing or waiting for. A problem with the canary's pods replaces that
+   * text. Null if there is nothing to add to `phase`. The text is untrusted.
    */
   readonly doing: string | null;
   readonly reason: Reason | null;
@@ -56,15 +56,15 @@ export interface FollowedReleaseState {
   /** The commands that the controller would accept at the moment. */
   readonly commands: readonly CommandName[];
   /**
-   * True if a workflow job was already polling the release shortly before Flagger or Argo Rollouts reported this
-   * status. If false, steps may have passed unobserved.
+   * True if this workflow job was already polling the release shortly before it read this status. If false, steps may
+   * have passed unobserved.
    */
   readonly wasWatched: boolean;
 }
 
 /** The commands and the abort request that users and jobs have sent to a release. */
 export interface ReleaseCommands {
-  /** The commands that were sent, each with the reason if it was rejected. */
+  /** The 50 most recent commands, each with the reason if it was rejected. */
   readonly asked: readonly RecordedCommand[];
   /**
    * Why the release must be aborted, or null. While this is set, each workflow job that polls the release repeats the

@@ -100,18 +100,21 @@ export interface TotalFailureCost {
 /** The result of the A/A backtest, which replays stable's history as if one of its pods were the canary. */
 export type Backtest =
   /**
-   * The backtest could not run. `pods` means that stable has only one pod. `short` means that no time window had
-   * traffic both on one pod and on the others.
+   * The backtest could not run. `pods` means that the history has only one pod, or no pod label. `short` means that the
+   * history is shorter than one poll, or that no time window had traffic both on one pod and on the others.
    */
   | { readonly kind: 'impossible'; readonly why: 'pods' | 'short' }
   | {
       readonly kind: 'replayed';
-      /** The number of stable pods. Each of them plays the canary in turn. */
+      /**
+       * The number of stable pods that played the canary in at least one A/A run. With very many pods, only a sample is
+       * used.
+       */
       readonly pods: number;
       readonly windowMs: Ms;
       /**
-       * The number of A/A runs in the backtest. There is one run for each pod in each time window in which that pod had
-       * data.
+       * The number of A/A runs in the backtest. There is one run for each replayed pod in each time window that the
+       * pod's data spans. Both that pod and the others must have had requests.
        */
       readonly releases: number;
       readonly rolledBack: number;
@@ -121,7 +124,7 @@ export type Backtest =
       readonly byMetric: Readonly<Record<string, number>>;
       /**
        * Settings that would have reduced the backtest's false positive rate to 1 in 30 or less. Empty if the rate is
-       * already that low.
+       * already that low, or if no setting is sufficient.
        */
       readonly remedies: readonly BacktestRemedy[];
     };

@@ -8,7 +8,7 @@ export interface JournalEntry {
   readonly at: Ms;
   /** The heading that the line is grouped under, such as `Prepare`, `Step 2/5: 10%`, `Promote` or `Roll back`. */
   readonly group: string;
-  /** `debug` lines appear only with step debug logging, and never in a report. */
+  /** `debug` lines appear only with step debug logging or in the CLI's verbose output, and never in a report. */
   readonly level: 'debug' | 'info' | 'warning' | 'error';
   readonly text: string;
 }
@@ -22,7 +22,7 @@ export interface Journal {
 
 const MAX_HEAD_ENTRIES = 800;
 const MAX_TAIL_ENTRIES = 1_200;
-/** Longer log entries are truncated. No report shows this many characters of one entry. */
+/** The report's log truncates an entry to this many characters. */
 const MAX_ENTRY_LENGTH = 20_000;
 
 export const createBoundedRolloutLog = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL_ENTRIES }): Journal => {

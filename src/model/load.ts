@@ -15,8 +15,8 @@ export const isSafeHttpMethod = (method: LoadMethod): boolean => method === 'GET
 
 export const MAX_LOAD_REQUESTS = 10;
 /**
- * The maximum number of generated requests per second to each version, summed over all `load` entries. With the pod
- * proxy, the API server handles twice this rate, because it carries the requests for both versions.
+ * The maximum sum of `rate` over all `load` entries, in requests per second. Both versions together get twice this
+ * rate. With the pod proxy, the API server carries all of those requests.
  */
 export const MAX_LOAD_RATE = { proxy: 25, url: 100 } as const;
 /** Generated requests are sent and compared in rounds of this length. */
@@ -29,7 +29,10 @@ const plannedRequestSchema = z.object({
   /** A port number, or the name of a container port. It is '' if `load-url` is set. */
   port: textSchema,
   scheme: z.enum(['http', 'https']),
-  /** The number of requests per second to each version. */
+  /**
+   * The number of requests per second to each version at an even split. Twice this rate is sent in total. If there are
+   * metrics, the split follows the canary's weight.
+   */
   rate: z.number().int().min(1).max(MAX_LOAD_RATE.url),
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
   status: countSchema.nullable(),
@@ -53,8 +56,8 @@ export const plannedLoadSchema = z
   .object({
     requests: z.array(plannedRequestSchema).min(1).max(MAX_LOAD_REQUESTS),
     /**
-     * The number of one-second rounds of generated requests that must be analysed before the canary gets traffic, or
-     * more traffic.
+     * The number of one-second rounds of generated requests that the first analysis needs. Until they are analysed, the
+     * canary does not get traffic, or more traffic. The count does not restart at each step.
      */
     rounds: countSchema,
     /** True if the requests go to `load-url`, and not through the API server's pod proxy. */
@@ -69,7 +72,10 @@ export const plannedLoadSchema = z
 export type PlannedLoad = Infer<typeof plannedLoadSchema>;
 
 export interface LoadRequest extends Omit<PlannedRequest, 'port' | 'scheme'> {
-  /** The pod port to call. If null, the Service's target port is used. */
+  /**
+   * The pod port to call. If null, the Service's target port is used, or the first container port if there is no
+   * Service.
+   */
   readonly port: string | null;
   readonly scheme: 'http' | 'https' | null;
   readonly body: string | null;
@@ -109,7 +115,10 @@ export interface LoadResult {
   readonly arm: VersionRole;
   readonly response: LoadResponse;
   readonly ms: Ms;
-  /** How long the pod had been receiving generated requests when this one was sent. */
+  /**
+   * How long the canary pod had been receiving this job's generated requests when this one was sent. With `load-url`,
+   * the canary counts as one pod. It is always infinite for stable.
+   */
   readonly podAgeMs: Ms;
 }
 
@@ -120,16 +129,21 @@ export interface LoadResult {
 export interface LoadRound {
   readonly at: Ms;
   readonly results: readonly LoadResult[];
-  /** Why some generated requests could not be sent, or null if all were sent. */
+  /**
+   * Why some generated requests could not be sent, or why the round's results were discarded. Null if neither happened.
+   */
   readonly trouble: string | null;
 }
 
-/** A generated request that a pod responded to. The pod's own request counters may include it. */
+/**
+ * A generated request that a pod responded to. The pod's own request counters may include it. Requests to `load-url`
+ * are not recorded.
+ */
 export interface GeneratedRequest {
   readonly pod: string;
   /** The time at which the pod's response to the generated request arrived. */
   readonly at: Ms;
-  /** The request's sequence number among those that this process sent to the pod, starting at 1. */
+  /** The response's sequence number among those that this process received from the pod, starting at 1. */
   readonly nth: number;
   readonly path: string;
   readonly status: number;
@@ -173,10 +187,13 @@ export const loadStateSchema = z.object({
   answeredAt: instantSchema.nullable(),
   /**
    * After the canary has looked worse than stable on generated requests, the rollout waits for more responses until
-   * `rounds` reaches this number.
+   * `rounds` reaches this number. That wait extends a stage by at most a minute.
    */
   suspectUntil: countSchema,
-  /** Why the latest round of generated requests could not be analysed, or null if it was. */
+  /**
+   * Why the latest round of generated requests could not be analysed. Null if it was analysed, or was skipped because
+   * the canary's pods were still warming up.
+   */
   trouble: textSchema.nullable(),
   /** How the canary failed on generated requests (errors, latency or response size), or null if it has not failed. */
   failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: textSchema }).nullable(),
