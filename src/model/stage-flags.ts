@@ -6,7 +6,7 @@ import type { Stage, StageName } from './rollout.ts';
 interface RequiredStageFlags {
   /**
    * Whether the metrics are queried during the stage. Only with `analysed` can their verdicts, or pod restarts, fail
-   * the rollout.
+   * the rollout. The query for requests that bypass the route is sent even with `off`.
    */
   readonly metrics: 'off' | 'queried' | 'analysed';
   /**
@@ -32,8 +32,8 @@ interface OptionalStageFlags {
    */
   readonly holdsStep?: true;
   /**
-   * True if the stage comes after the last step, while automatic rollback is still possible. The metrics then keep
-   * counting requests from the start of the last step.
+   * True if the stage comes after the last step, while automatic rollback is still possible. A rollout that is resumed
+   * in such a stage counts requests from its last sample, instead of from the start of the stage.
    */
   readonly followsLastStep?: true;
   /**
@@ -43,11 +43,14 @@ interface OptionalStageFlags {
   readonly isPointOfNoReturn?: true;
   /** True if the stage restores the traffic, the route or the autoscaler, because Helm is about to overwrite it. */
   readonly isHelmHandover?: true;
-  /** True if the stage runs or prepares the upgrade of a Helm release. A cancellation does not interrupt it. */
+  /**
+   * True if, in a Helm release, the stage runs or prepares the upgrade. A cancellation then does not interrupt it.
+   * Other releases ignore this flag.
+   */
   readonly isPartOfHelmUpgrade?: true;
   /**
    * True if the stage waits to see which version stable runs, because the user's own deploy step may update stable
-   * instead of the action. A halted promotion also resumes at such a stage.
+   * instead of the action. A halted promotion that may have to be undone also resumes at such a stage.
    */
   readonly awaitsUserDeploy?: true;
   /** True if the stage waits for stable to finish its rolling update to the new version. */
@@ -80,19 +83,26 @@ interface OptionalStageFlags {
   readonly isOutOfSequence?: true;
   /** True if the stage keeps the previous stage's weight, together with the time at which that weight was verified. */
   readonly keepsVerifiedWeight?: true;
-  /** True if the metrics' counts from the previous weight do not carry over to the stage. */
+  /**
+   * True if the metrics' counts from the previous weight do not carry over to the stage. A step that has already
+   * started, and sets its weight again, keeps its counts.
+   */
   readonly resetsStepCounts?: true;
-  /** True if the stage follows a step, and must not end while a metric looks worse for the canary than for stable. */
+  /**
+   * True if the stage follows a step, and must not end while a metric looks worse for the canary than for stable. A
+   * `promote` command lifts this block.
+   */
   readonly blocksOnSuspectMetric?: true;
   /**
-   * Whether a pause keeps the rollout in this stage. `always`: in every case. `before-new-step`: only if the step's
-   * weight has not been set yet. `below-all-traffic`: only if the canary does not have all traffic yet. If unset, a
-   * pause has no effect on the stage.
+   * Whether a pause keeps the rollout from leaving this stage. `always`: in every case. `before-new-step`: only if the
+   * step has not started yet. `below-all-traffic`: only if the canary does not have all traffic yet. If unset, the
+   * stage ends as usual. The `preparing` phase ignores this flag, and always stops in its last stage.
    */
   readonly stopsIfPaused?: 'always' | 'before-new-step' | 'below-all-traffic';
   /**
    * The earlier stage that a resumed rollout goes back to if it was saved in this stage. This applies from the first
-   * step until automatic rollback is no longer possible. If unset, the saved stage starts again.
+   * step until automatic rollback is no longer possible. With `route: replicas`, `shift` replaces `scale`. If unset,
+   * the saved stage starts again.
    */
   readonly resumesAt?: StageName;
   /**
@@ -106,20 +116,27 @@ interface OptionalStageFlags {
   // Flags that describe which state of the cluster a stage expects.
 
   /**
-   * True if the stage runs before the rollout has restricted stable's autoscaler. A scale-down of stable during this
-   * stage therefore does not fail the rollout.
+   * True if a scale-down of stable does not fail the rollout during this stage, because the autoscaler's minimum may
+   * not be raised yet. This applies only if stable has an autoscaler.
    */
   readonly precedesAutoscalerPin?: true;
   /**
-   * True if deleting the canary or changing its image fails the rollout in this stage of the `preparing` phase. Later
-   * phases check this in every stage, as long as automatic rollback is possible.
+   * True if the rollout fails in this stage of the `preparing` phase when the canary is deleted, or when the user's own
+   * canary Deployment gets another image. Later phases check this in every stage, as long as automatic rollback is
+   * possible.
    */
   readonly checksCanaryWhilePreparing?: true;
   /** True if the rollout fails when a poll shows that the route does not have the desired traffic split. */
   readonly needsUnchangedRoute?: true;
-  /** True if the route is restored again when a poll shows that the canary's backend has reappeared in it. */
+  /**
+   * True if the route is restored again when a poll shows that the canary's backend has reappeared in it. That happens
+   * at most once in a rollout.
+   */
   readonly needsRestoredRoute?: true;
-  /** True if the stage sends its traffic split again when a poll shows that the route does not have it. */
+  /**
+   * True if the stage sends its traffic split again when a poll shows that the route does not have it. Except in a
+   * rollback, the canary must also have a ready pod.
+   */
   readonly repeatsUndoneShift?: true;
   /**
    * Whether the stage scales the canary for the current step's weight or for all traffic. If a poll then shows too few
@@ -169,8 +186,8 @@ interface OptionalStageFlags {
    */
   readonly logsMetricsInHeartbeat?: true;
   /**
-   * True if the rollout's outcome is already decided in this stage, so the log does not mention a metric that looks
-   * worse for the canary.
+   * True if the log omits its "Holding the weight" warning during the stage, when a metric starts to look worse for the
+   * canary.
    */
   readonly hidesSuspectMetrics?: true;
   /** True if the stage waits for canary pods, and the log and the reports show why they fail to start. */
@@ -187,7 +204,7 @@ type BooleanStageFlag = {
 }[keyof StageFlags];
 
 const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
-  // Stages of the `preparing` phase.
+  // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
   claim: { metrics: 'off', needsReadyCanary: false, readsPods: false, precedesAutoscalerPin: true, isRoutine: true },
   'prepare-application': { metrics: 'off', needsReadyCanary: false, readsPods: false },
   'hold-autoscaler': { metrics: 'off', needsReadyCanary: false, readsPods: false, precedesAutoscalerPin: true },

@@ -12,13 +12,13 @@ export const stickyCookieSchema = z.object({
 /** The cookie that keeps a client on one version (`sticky: true`). */
 export type StickyCookie = Infer<typeof stickyCookieSchema>;
 
-/** The longest time that a rollout can stay paused between two jobs. */
+/** The upper limit of the `hold` input, which is how long one pause can last. */
 const MAX_HOLD_MS: Ms = 24 * 3_600_000;
 
 /**
  * Builds the session affinity cookie. Each rollout gets its own cookie name, so that cookies from an earlier rollout
- * have no effect. The cookie lasts longer than the rollout can, because a client that loses it may switch versions. It
- * still has an expiry, because browsers would otherwise collect one cookie for each release.
+ * have no effect. The cookie lasts for `timeout` plus the longest single pause, because a client that loses it may
+ * switch versions. It still has an expiry, because browsers would otherwise collect one cookie for each release.
  */
 export const buildStickyCookie = (
   { rolloutId, deployment }: { readonly rolloutId: string; readonly deployment: string },

@@ -42,8 +42,8 @@ export const verificationLevelSchema = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
  * - V0: written, and a read of the route shows it.
  * - V1: accepted, according to the route's status.
  * - V2: programmed in the data plane.
- * - V3: confirmed by metrics.
- * - V4: drained, so that the old path has no traffic.
+ * - V3: confirmed by metrics. Only the record of a step gets this level.
+ * - V4: drained, so that the old path has no traffic. No code sets this level.
  */
 export type VerificationLevel = Infer<typeof verificationLevelSchema>;
 
@@ -85,15 +85,22 @@ export const capabilitiesSchema = z.object({
    * programmed in the data plane (V2).
    */
   rung: levelWithoutTrafficSchema,
-  /** How long the data plane may need to apply a write, if the router reports no status. */
+  /**
+   * How long the data plane may need to apply a write. The rollout waits this long if a weight is confirmed only at V0,
+   * or below `rung`. `TrafficRouter.settleMs` can override the value, so the rollout reads `plan.timings.settleMs`.
+   */
   settleMs: durationSchema,
   /** True if the route may have a backend with weight 0 for a running canary. */
   zeroWeightEntry: z.boolean(),
-  /** True if the canary can take all traffic while stable is updated. Otherwise stable is updated in place. */
+  /**
+   * True if the router can send all traffic to the canary. False with `route: replicas`. Stable may still have traffic
+   * during its update, with `promote-at: last-step` or if Helm owns the route.
+   */
   allTraffic: z.boolean(),
   /**
    * Set if the ingress controller cannot reach the canary while stable has no ready pod, even at weight 100. Null if a
    * controller without that limit serves the route, as when Traefik serves an Ingress with ingress-nginx annotations.
+   * Unset if the router has no known limit, or if the saved plan predates this field.
    */
   needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
   /** True if the router can route requests to the canary by a header. */

@@ -1,6 +1,6 @@
 // The differences between the three kinds of workload. The canary is a Deployment that the rollout creates, a
-// Deployment that the user provides, or a revision, as in Knative. Code outside a kind's adapter reads this table
-// instead of testing for the kind.
+// Deployment that the user provides, or a revision, as in Knative. Some code also tests `target.pair` or
+// `target.succeeds` directly.
 import type { Target } from './plan.ts';
 
 export interface WorkloadKind {

@@ -25,11 +25,12 @@ export interface PrivateFolder {
   /** Writes a file into the folder and returns its path. The name may include subfolders. */
   writeFile(name: string, content: string | Uint8Array): string;
   /**
-   * Stores a secret and returns a path that only programs started by `run` can read. On Linux the file has no name on
-   * disk, so a killed process leaves nothing behind.
+   * Stores a secret and returns a path for the programs that this folder's `run` starts. On Linux only they can use the
+   * path, and the file has no name on disk, so a killed process leaves nothing behind. On other systems it is an
+   * ordinary file in the folder.
    */
   writeSecret(content: string | Uint8Array): string;
-  /** Reads the first file whose name matches. Returns null if there is none. */
+  /** Reads the first file whose name matches, without searching subfolders. Returns null if there is none. */
   readFile(matches: (name: string) => boolean): Uint8Array | null;
   run: Tools['run'];
 }
@@ -43,20 +44,28 @@ export interface Tools {
   run(program: Program, args: readonly string[], options?: RunOptions): Promise<ProgramResult>;
   /** Creates a private temporary folder, and removes it when the `use` callback has finished. */
   withFolder<Value>(use: (folder: PrivateFolder) => Promise<Value>): Promise<Value>;
-  /** Reads a path relative to the workspace. Returns null if it is neither a folder nor a regular file. */
+  /**
+   * Reads a path relative to the workspace. Returns null if it cannot be read, or is neither a folder nor a regular
+   * file.
+   */
   readPath(path: string): { readonly kind: 'folder' } | { readonly kind: 'file'; readonly content: Uint8Array } | null;
-  /** Loads the manifests at a path, which may be a file, a folder or a glob pattern. */
+  /**
+   * Loads the manifests at a path, which may be a file, a folder or a glob pattern. For a kustomization, it returns
+   * only the folder. A path outside the workspace and `runner.temp` is refused, unless it was given on the command
+   * line.
+   */
   loadManifests(path: string): ManifestFiles;
 }
 
 /**
- * Runs the parts of a release that go beyond the canary's Deployment. These are the Helm upgrade, the applied
- * manifests, and the update of the workloads in the `followers` input.
+ * Runs the parts of a release that go beyond the canary's Deployment. These are the migrations, the Helm upgrade, the
+ * applied manifests, and the update of the workloads in the `followers` input.
  */
 export interface ApplicationDriver {
   /**
    * Runs the tasks, such as a Helm upgrade, that are due in the given phase of a release. Before each task it calls
-   * `isWanted`, and stops if that returns false. Returns null if the phase is already complete.
+   * `isWanted`, and stops if that returns false. A `done` outcome may leave tasks for the next call. Returns null once
+   * no task of the phase is left.
    */
   advance(
     rollout: Rollout,
@@ -65,7 +74,8 @@ export interface ApplicationDriver {
   ): Promise<WriteOutcome | null>;
   /**
    * Restores the `env` values of a pod template that was loaded from the saved state, which keeps only their hashes.
-   * The values are read from the manifest files. Returns null if there is nothing to do.
+   * The values are read from the release's chart or manifests. Returns null if there is nothing to restore, or if those
+   * cannot be loaded.
    */
   restoreEnv(rollout: Rollout): Promise<WriteOutcome | null>;
   /** Explains why this job cannot promote the rollout. Returns null if it can. */

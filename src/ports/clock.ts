@@ -4,8 +4,8 @@ export interface Clock {
   /** Returns the current time in milliseconds since the Unix epoch. */
   now(): Ms;
   /**
-   * Resolves at the given time, or immediately if that time has passed. Rejects with the signal's reason if it is
-   * aborted.
+   * Resolves at the given time, or immediately if that time has passed. Rejects if the signal is aborted. The error may
+   * be an `AbortError` instead of the signal's reason.
    */
   sleepUntil(at: Ms, signal: AbortSignal): Promise<void>;
 }

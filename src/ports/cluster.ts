@@ -19,7 +19,10 @@ export type CallProblem =
   | { readonly kind: 'forbidden'; readonly message: string }
   | { readonly kind: 'unauthorised'; readonly message: string }
   | { readonly kind: 'throttled'; readonly message: string; readonly retryAfterMs: number | null }
-  /** The call got no usable response. `isLasting` is set if a retry cannot help. */
+  /**
+   * The call got no usable response, which includes a redirect and most 5xx statuses. `isLasting` means that a retry
+   * cannot help. The proxy methods, `podRequest` and `readLogs` never set `isLasting` or `local`.
+   */
   | {
       readonly kind: 'unreachable';
       readonly message: string;
@@ -54,11 +57,11 @@ export interface ServedKind extends ResourceKind {
 export type WatchEvent = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: KubeObject };
 
 /**
- * A client for the Kubernetes API server. Reads may be retried, but a failed write is never retried: the caller must
- * read the object again and plan a new write.
+ * A client for the Kubernetes API server. Reads may be retried. A write is resent only after a 401, once, with reloaded
+ * credentials. After any other failure, the caller must read the object again and plan a new write.
  */
 export interface Cluster {
-  /** The namespace of the current kubeconfig context. */
+  /** The namespace of the current kubeconfig context, or `default` if it has none. */
   readonly defaultNamespace: string;
   /** The API server's URL without credentials, for use in messages. */
   readonly server: string;
@@ -67,13 +70,14 @@ export interface Cluster {
   /** Lists objects, and follows the `continue` token through all pages. */
   list(ref: ListRef, signal: AbortSignal): Promise<CallResult<readonly KubeObject[]>>;
   /**
-   * Watches objects until the signal is aborted or the API server closes the stream. The caller must then list them
-   * again.
+   * Watches objects, starting with an ADDED event for each existing one. The watch ends without an error if the signal
+   * is aborted, the API server closes or rejects it, or the connection breaks. The caller must then wait, and list the
+   * objects again.
    */
   watch(ref: ListRef, signal: AbortSignal): AsyncIterable<WatchEvent>;
   /**
-   * Sends a write with strict field validation and this action's field manager. Returns the resulting object. A delete
-   * may return a Status instead.
+   * Sends a write. It uses strict field validation and this action's field manager, unless the request sets `isLenient`
+   * or `manager`. Returns the resulting object. A delete may return a Status instead.
    */
   send(
     request: WriteRequest,
@@ -107,8 +111,8 @@ export interface Cluster {
     signal: AbortSignal,
   ): Promise<CallResult<{ readonly status: number; readonly body: string }>>;
   /**
-   * Sends one HTTP request to a pod, and returns only the response's status and size. The value is null if the pod was
-   * not reached or broke off the response.
+   * Sends one HTTP request to a pod, and returns only the response's status and size. Reading stops at about 1 MiB,
+   * which also limits `bytes`. The value is null if the pod was not reached or broke off the response.
    */
   podRequest(
     pod: Parameters<Cluster['podProxy']>[0],
@@ -135,7 +139,8 @@ export interface Cluster {
   /** Lists all kinds that the cluster serves in these API versions. An API version that is not served adds none. */
   listKinds(apiVersions: readonly string[], signal: AbortSignal): Promise<CallResult<readonly ServedKind[]>>;
   /**
-   * Reads the last lines of a container's log, optionally limited to the last `seconds`. Treat the text as untrusted.
+   * Reads the last lines of a container's log, optionally limited to the last `seconds`. The text is cut at 64 KiB, or
+   * at 2 MiB with `seconds`. Treat it as untrusted.
    */
   readLogs(
     pod: ObjectRef,
@@ -146,8 +151,8 @@ export interface Cluster {
     seconds?: number,
   ): Promise<CallResult<string>>;
   /**
-   * Returns when the cluster credentials expire, in epoch milliseconds, from the JWT's `exp` or the exec plugin's
-   * expiry. Returns null if that is unknown.
+   * Returns when the cluster credentials expire, in epoch milliseconds, from a static token's `exp` or a client
+   * certificate. Returns null if that is unknown, or if an exec plugin or a token file renews the credentials.
    */
   credentialsExpireAt(): number | null;
 }

@@ -41,13 +41,16 @@ export interface ProviderRequest {
   readonly path: string;
   readonly parameters?: readonly (readonly [name: string, value: string | number])[];
   readonly headers?: readonly (readonly [name: string, value: string])[];
-  /** The request body. If it is set, the request is a POST. */
+  /**
+   * The request body. If it is set, the request is a POST. The API server's Service proxy always gets a GET, without
+   * the body.
+   */
   readonly body?: { readonly type: string; readonly text: string };
 }
 
 /**
- * One count from a provider's response. Rows with the same query, pod and time bucket are summed. Rows outside the
- * queried time range are dropped.
+ * One count or value from a provider's response. Counts with the same query, pod and time bucket are summed. For a
+ * `query` metric, several rows in the latest bucket count as no data. Rows outside the queried time range are dropped.
  */
 export interface BucketCountRow {
   /** The index of the row's query in `queries`. */
@@ -55,11 +58,12 @@ export interface BucketCountRow {
   readonly pod: string | null;
   /** Any time within the row's bucket, in epoch milliseconds. A bucket's end time belongs to the next bucket. */
   readonly at: Ms;
-  /** The count, or null if the provider has no data for this bucket. */
+  /** The count, or the value of a `query` metric. Null if the provider has no data for this bucket. */
   readonly value: number | null;
   /**
    * True if the count may still be lowered when the next time bucket arrives. For example, missing responses may turn
-   * out to be merely late. Until then, this bucket and later ones are left out of the metric's counts.
+   * out to be merely late. Until then, this bucket and later ones are left out of the metric's counts. Only rows of the
+   * `failures` query have this effect.
    */
   readonly isProvisional?: boolean;
 }

@@ -52,8 +52,8 @@ export interface ExternalController {
   /** True if the controller accepts a new pod template while it is still promoting the previous one. */
   readonly startsWhilePromoting: boolean;
   /**
-   * Returns true if this controller manages the object. The object's kind alone is not enough, because Devtron's fork
-   * of Argo Rollouts uses the same `Rollout` kind.
+   * Returns true if this controller may manage an object of its kind. Devtron's fork of Argo Rollouts uses the same
+   * `Rollout` kind. The first adapter that returns true is chosen, and the one for Argo Rollouts accepts every Rollout.
    */
   owns(object: KubeObject): boolean;
   /** Returns the object whose `spec.template` the controller releases. */
@@ -65,10 +65,13 @@ export interface ExternalController {
   listReads(snapshot: ControllerSnapshot): readonly ReadRef[];
   /**
    * Returns the list requests, such as for Events or AnalysisRuns, whose results only add detail to a report. The
-   * release continues if RBAC forbids them.
+   * release continues if they fail, for example because RBAC forbids them.
    */
   listOptionalReads(snapshot: ControllerSnapshot): readonly ListRef[];
-  /** Returns the findings that prevent a release from starting. */
+  /**
+   * Returns the pre-flight findings for the Canary or Rollout. Errors prevent a release from starting, and warnings do
+   * not.
+   */
   checkCanStart(snapshot: ControllerSnapshot): readonly Finding[];
   listSteps(snapshot: ControllerSnapshot): readonly ControllerStep[];
   /** Returns how long Flagger or Argo Rollouts may take to notice a change. */
@@ -84,17 +87,19 @@ export interface ExternalController {
   mayHaveMissed?(snapshot: ControllerSnapshot): boolean;
   /**
    * Returns the value of the pod template annotation that identifies a release of these images. `id` is unique to this
-   * release.
+   * release. For Argo Rollouts, a formerly stable ReplicaSet with these images supplies its own value instead, or null
+   * if it has no annotation.
    */
   buildRevisionAnnotation(snapshot: ControllerSnapshot, images: FollowedRevision['images'], id: string): string | null;
   /**
    * Reads the controller's status for this revision. A status that refers to another revision is never attributed to
-   * this one.
+   * this one. If the revision's `mark` is null, pod templates are matched by their images alone.
    */
   read(snapshot: ControllerSnapshot, revision: FollowedRevision): ExternalReleaseStatus;
   /**
    * Returns the API requests, in order, that make Flagger or Argo Rollouts carry out a command. The list is empty if
-   * the command is already in effect. Returns an error message if the controller cannot carry it out.
+   * the command is already in effect. Returns an error message if the controller cannot carry it out, or for `resume`
+   * if the release is not paused.
    */
   planCommand(snapshot: ControllerSnapshot, command: CommandName): Result<readonly WriteRequest[], string>;
   /**
