@@ -50,17 +50,21 @@ export interface Host {
   readonly identity: {
     readonly run: RunInfo;
     readonly holder: LockHolder;
-    /** The id of a rollout that this process starts or finishes. */
+    /**
+     * The id for a rollout that this process starts. A rollout that it takes over keeps its own id. In the post step,
+     * this is the id that the main step saved.
+     */
     readonly rolloutId: string;
   };
   readonly reporters: {
-    /** Reports progress after each step and state transition. The rollout never waits for it. */
+    /** Reports progress, such as a new phase, step, command or wait. The rollout never waits for it. */
     readonly progress: (rollout: Rollout) => void;
     /** Receives every state of the rollout, for a live view. */
     readonly watch?: (rollout: Rollout) => void;
     /**
-     * Reports a release that another process started, to the destinations that process would have used. Resolves to
-     * false if part of the report was not delivered.
+     * Reports a release that another process started to GitHub. It does not write the job summary or send
+     * notifications. Resolves to false if part of the report was not delivered, or if this process does not report to
+     * GitHub.
      */
     readonly reportOther: (rollout: Rollout) => Promise<boolean>;
     readonly notifier: Notifier | null;

@@ -23,7 +23,10 @@ export interface HttpOptions {
   readonly signal: AbortSignal;
   /** The maximum response size, 16 MiB by default. A larger response is reported as `unreachable`. */
   readonly maxResponseBytes?: number;
-  /** The number of retries after a network error or a 5xx response. The default for a GET is 2. */
+  /**
+   * The number of retries after a network error or a 5xx response. The default for a GET is 2. A response with a
+   * Retry-After header is not retried, and neither is a certificate error or an oversized response.
+   */
   readonly retries?: number;
 }
 

@@ -14,10 +14,9 @@ export interface MetricsProvider {
    */
   check(queries: readonly BoundQuery[], signal: AbortSignal): Promise<ProviderCheckResult>;
   /**
-   * Runs all queries for stable and the canary, and evaluates them at the same time, `to`. A counter query returns its
-   * raw points since `from`, and a `query` metric returns one value.
-   *
-   * The promise never rejects. A failure is returned as a sample of kind `no-data` or `error`.
+   * Runs the queries at time `to`. A counter or latency query returns raw points, and a `query` metric returns one
+   * value. The points may start before `from`, and pod scrapers ignore both times. The promise never rejects. A failure
+   * is returned as a sample of kind `no-data` or `error`.
    */
   sample(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
   /**
@@ -27,7 +26,8 @@ export interface MetricsProvider {
   readHistory(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
   /**
    * Uses stable's queries to decide which metrics can be scraped directly from the pods. From then on, those metrics
-   * are scraped in addition to being queried from the metrics provider. Resolves to null if no query reads counters.
+   * are scraped in addition to being queried from Prometheus. Resolves to null if no query reads Prometheus counters or
+   * histograms, or if the inputs configure scraping or turn it off.
    */
   readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrape | null>;
   /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
@@ -44,13 +44,14 @@ export interface ProviderCheckResult {
   /** Informational findings that are shown only by `command: plan`, because every release would repeat them. */
   readonly notices?: readonly Finding[];
   /**
-   * The time between two raw samples of stable's series, according to their timestamps. Null if it could not be
-   * determined.
+   * The longest time between two raw samples of stable's series. Prometheus derives it from their timestamps. Pod
+   * scrapers and web endpoints report their own poll interval, and external metrics their estimated delay. Null if it
+   * is unknown, as with a metrics vendor.
    */
   readonly scrapeIntervalMs: Ms | null;
   /**
-   * The interval at which the request counters get a new sample, if that is shorter than `scrapeIntervalMs`. With
-   * several metrics sources, `scrapeIntervalMs` is that of the slowest.
+   * The interval at which the request counters get a new sample. It is set if counters are scraped from pods, or if a
+   * web or external metric is slower than the main provider. If unset, `scrapeIntervalMs` applies.
    */
   readonly counterIntervalMs?: Ms;
   /** The minimum time between two polls of the provider's counters. */

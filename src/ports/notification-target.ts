@@ -70,7 +70,8 @@ export interface PostOptions extends Partial<Pick<HttpOptions, 'headers' | 'ca' 
 export interface Notifier {
   /**
    * Records the rollout's current phase, step and waits on the notifications' timeline. It is called after every
-   * rollout event, because progress reports are too infrequent to measure how long a wait took.
+   * rollout event, because progress reports are too infrequent to measure how long a wait took. It is not called for a
+   * release that Flagger or Argo Rollouts runs.
    */
   onRolloutEvent(rollout: Rollout): void;
   /**

@@ -58,7 +58,7 @@ export interface PresetVariant extends PresetSelectors {
   readonly canary?: PresetSelectors;
   /**
    * The status code that the router records when a client disconnects before the response. It counts as a failure in
-   * addition to `"5.."`. Unset if the router has no such code.
+   * addition to `"5.."`, unless the metric's `off` lists `unanswered`. Unset if the router has no such code.
    */
   readonly unanswered?: string;
   /** The time unit of the latency histogram. */

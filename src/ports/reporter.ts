@@ -10,8 +10,14 @@ export type { PodNote };
  */
 export interface Reporter {
   readonly name: string;
-  /** Reports progress after each step and each phase change. The rollout never waits for it. */
+  /**
+   * Reports progress, such as a new phase, step, command or wait. The rollout never waits for it. While a reporter is
+   * busy, only the newest report of each rollout is kept.
+   */
   report(rollout: Rollout, journal: readonly JournalEntry[]): Promise<void>;
-  /** Reports the outcome once, when the rollout has ended. */
+  /**
+   * Reports the outcome once, at the end of the command. The outcome may also be a plan, a rejection, or a rollout that
+   * is left paused.
+   */
   conclude(outcome: RunOutcome, journal: readonly JournalEntry[], pods: readonly PodNote[]): Promise<void>;
 }

@@ -31,11 +31,15 @@ export interface RuleContext {
    */
   readonly plan: Plan | null;
   /**
-   * The fields that the router writes in each route, from `TrafficRouter.listWrittenFields`. The key is the route's
-   * `toCacheKey`.
+   * The fields that the router writes, from `TrafficRouter.listWrittenFields`. The key is the written object's
+   * `toCacheKey`. That object may also be a copy of a route, the Service or the canary Deployment. Empty if no route
+   * was chosen.
    */
   readonly fields: Readonly<Record<string, readonly string[]>>;
-  /** Every route kind that a router handles and the cluster serves. */
+  /**
+   * The route kinds that the cluster serves, of all routers for this workload type. If API discovery failed, all of
+   * their kinds are listed.
+   */
   readonly paths: readonly TrafficPathKind[];
 }
 

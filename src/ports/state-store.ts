@@ -38,26 +38,27 @@ export type SavedRollout =
 
 export type StateWriteResult =
   | { readonly kind: 'saved' }
-  /** The lock was lost. `how` is a clause for messages, such as `https://… took the lock`. */
+  /** The lock was lost. `how` is a clause for messages, such as `https://… took over the Lease`. */
   | { readonly kind: 'lost'; readonly how: string }
   | { readonly kind: 'failed'; readonly problem: CallProblem };
 
 export type { RolloutCommand };
 
-/** A Deployment that has rollout state in the cluster, because a rollout is in progress or was orphaned. */
+/** A Deployment that has rollout state or a Lease in the cluster, because a rollout is in progress or was orphaned. */
 export interface OpenRollout {
   readonly namespace: string;
   readonly deployment: string;
   /**
-   * True if the run died after taking the lock and before saving its first state. None of the user's objects were
-   * changed.
+   * True if there is a Lease but no state ConfigMap. Its holder has just started, or died before the first save or
+   * after finishing the rollout.
    */
   readonly lockOnly?: boolean;
 }
 
 /**
- * Lists the unfinished rollouts in a namespace, or in all readable namespaces if `namespace` is null. It returns only
- * names, so each rollout must be loaded through its own state store.
+ * Lists the unfinished rollouts in a namespace. If `namespace` is null, it covers the whole cluster, which needs the
+ * cluster-wide permission to list ConfigMaps. It returns only names, so each rollout must be loaded through its own
+ * state store.
  */
 export type ListOpenRollouts = (
   namespace: string | null,
@@ -82,16 +83,15 @@ export interface StateStore {
   >;
   acquire(holder: LockHolder, signal: AbortSignal): Promise<AcquireLockResult>;
   /**
-   * Renews the Lease, and recreates it if a person deleted it. Returns `lost` if another run holds the Lease or has
-   * held it in the meantime.
+   * Renews the Lease. A deleted Lease is recreated if the state ConfigMap still has this run's token. Returns `lost` if
+   * another run holds the Lease or has held it in the meantime, or if both objects are gone.
    */
   renew(signal: AbortSignal): Promise<StateWriteResult>;
   /**
    * Returns the time until which no other run can take the lock, or null if the lock is not held or was lost. That time
-   * is one Lease duration after the last successful renewal was sent.
-   *
-   * After it, no write that advances the rollout may be sent until a renewal succeeds. If a person deletes the Lease,
-   * only the ownership annotations that each patch tests prevent concurrent writes.
+   * is one Lease duration after the last successful renewal was sent. After it, no write that advances the rollout may
+   * be sent until a renewal succeeds. If a person deletes the Lease, only the ownership markers that each patch tests
+   * prevent concurrent writes.
    */
   heldUntil(): Ms | null;
   /** Saves the rollout state. This run must hold the lock. */
@@ -102,8 +102,8 @@ export interface StateStore {
    */
   release(keepState: boolean, signal: AbortSignal): Promise<StateWriteResult>;
   /**
-   * Yields each command, such as `pause` or `abort`, once and within 2 seconds of its annotation being set. Ends when
-   * the signal is aborted.
+   * Yields each command, such as `pause` or `abort`, once. It watches the state ConfigMap, and polls it every 4 seconds
+   * while the watch is forbidden or failing. Ends when the signal is aborted.
    */
   watchCommands(signal: AbortSignal): AsyncIterable<RolloutCommand>;
   /**
@@ -112,7 +112,8 @@ export interface StateStore {
    */
   takePendingCommand(signal: AbortSignal): Promise<CallResult<RolloutCommand | null>>;
   /**
-   * Stores a command, such as `pause`, for the run that holds the lock. Returns `missing` if no rollout is in progress.
+   * Stores a command, such as `pause`, for the run that holds the lock. It overwrites any pending command. Returns
+   * `missing` if there is no state ConfigMap.
    */
   submitCommand(command: Omit<RolloutCommand, 'raw'>, signal: AbortSignal): Promise<CallResult<RolloutCommand>>;
   acknowledge(command: RolloutCommand, signal: AbortSignal): Promise<StateWriteResult>;

@@ -132,17 +132,17 @@ export interface TrafficRouter {
     service: { readonly namespace: string; readonly name: string },
   ) => boolean;
   /**
-   * Detects a route that belongs to a controller other than this router's. Returns two clauses for a message: which
-   * controller that is, and what the user can do instead. Returns null if the route shows no sign of another
-   * controller.
+   * Explains why this router cannot use a route, for example because it belongs to another controller or has no
+   * weights. Returns two clauses for a message: the reason (`whose`), and what the user can do instead. Returns null if
+   * no reason is known.
    */
   readonly describeOtherController?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
   /** Lists everything that must be in the cache before the router's other methods are called. */
   listReads(target: Target): readonly ReadRef[];
   /**
-   * Checks that the routes have a supported structure. The check runs before the first write, and after someone else
-   * changes a route. `original` records the routes before the rollout. It distinguishes newly added rules from rules
-   * that lost their canary backend.
+   * Checks that the routes have a supported structure. It runs in pre-flight without `original`. It also runs with it
+   * for each traffic change, where only its `route-changed` warnings are used. `original` records the routes before the
+   * rollout. It distinguishes newly added rules from rules that lost their canary backend.
    */
   check(cache: ObjectCache, target: Target, original?: Json): readonly Finding[];
   /**
@@ -151,15 +151,15 @@ export interface TrafficRouter {
    */
   recordOriginal(cache: ObjectCache, target: Target): Json;
   /**
-   * Reads the current traffic split from the routes. Fails with a message if a canary backend is missing or was edited,
-   * or if the rules' weights disagree. `original` records the routes before the rollout. If it is passed, rules added
-   * since then are ignored.
+   * Reads the current traffic split from the routes. The weight is 0 if no rule has a canary backend. Fails with a
+   * message if a rule or a stable backend was removed, or if the rules' weights disagree. `original` records the routes
+   * before the rollout. If it is passed, rules added since then are ignored unless they have a canary backend.
    */
   readTraffic(cache: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
   /**
-   * Returns the API requests that set the desired traffic split, or none if it is already set. Each object gets one
-   * patch with both weights. The patch tests the object's uid, generation and backend names, and the annotation that
-   * identifies the lock holder.
+   * Returns the API requests that set the desired traffic split, or none if it is already set. They may also create an
+   * object from `listCreatedObjects`. Each patch tests the lock holder's ownership marker. A patch of a weighted route
+   * sets both weights, and also tests the uid, generation and backend names.
    */
   planTraffic(
     cache: ObjectCache,
@@ -170,14 +170,15 @@ export interface TrafficRouter {
   ): Result<readonly WriteRequest[], string>;
   /**
    * Returns the API requests that send all traffic back to stable, or none if stable already has it. The canary backend
-   * stays in the route. The patches test the backend names and the annotation with the rollout's id. They do not test
-   * the generation, so an unrelated edit cannot block a rollback.
+   * stays in the route, unless the route kind cannot keep it at weight 0. The patches test the ownership marker with
+   * the rollout's id, and any backend names. They do not test the generation, so an unrelated edit cannot block a
+   * rollback.
    */
   planRollback(cache: ObjectCache, target: Target, guard: FencingGuard, original: Json): readonly WriteRequest[];
   /**
-   * Returns rollback patches that the watchdog Job can send later, whatever the weight is by then. There is one for
-   * each object with a canary backend, even at weight 0. Each patch tests the backend names and the annotation with the
-   * rollout's id.
+   * Returns rollback patches that the watchdog Job can send later, whatever the weight is by then. They are returned
+   * even at weight 0. If a route gets its canary backend only with the first weight, the patch targets that future
+   * backend. Each patch tests the ownership marker with the rollout's id, and any backend names.
    */
   planDeferredRollback(cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[];
   /**
@@ -187,12 +188,13 @@ export interface TrafficRouter {
   readonly listUnreadableRoutes?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns the API requests that remove the canary from the routes and restore their original fields, or none if that
-   * is done. The requests test the backend names and the annotation that identifies the lock holder.
+   * is done. They also delete the objects from `listCreatedObjects`. Each patch tests the lock holder's ownership
+   * marker, and any backend names.
    */
   restore(cache: ObjectCache, target: Target, original: Json, guard: FencingGuard): readonly WriteRequest[];
   /**
    * Returns how far the desired traffic split can be confirmed from the cluster's objects, without using metrics. The
-   * result is `pending` until the controller's status reflects the change.
+   * result is `pending` until the objects have that split, and any status that the router checks reflects it.
    */
   verify(cache: ObjectCache, target: Target, desiredTraffic: Traffic, original?: Json): Verification;
   /**
@@ -201,8 +203,8 @@ export interface TrafficRouter {
    */
   settleMs?(cache: ObjectCache, target: Target): Ms;
   /**
-   * Adjusts the router's capabilities to the specific controller that serves the routes, as named in their status.
-   * Unset if all of the router's controllers behave alike.
+   * Adjusts the router's capabilities to the specific controller that serves the routes. Unset if all of the router's
+   * controllers behave alike.
    */
   readonly narrowAbilities?: (abilities: RouterCapabilities, cache: ObjectCache, target: Target) => RouterCapabilities;
   /** Lists objects that help to determine the controller's weight granularity. RBAC often forbids reading them. */

@@ -11,8 +11,8 @@ export interface WatchdogOrders {
   readonly plan: Plan;
   readonly guard: FencingGuard;
   /**
-   * The router's JSON Patches that return all traffic to stable. Each applies only while the route still has the
-   * annotation with the rollout's id.
+   * The JSON Patches that return all traffic to stable. These are the router's, plus `lastResort` if the rollout uses
+   * `match`. Each applies only while its object still has the ownership marker with the rollout's id.
    */
   readonly returns: readonly WriteRequest[];
   /**
@@ -48,7 +48,10 @@ export interface Watchdog {
    * The RBAC permissions that the runner needs in the rollout's namespace. `formatRole` has those of the watchdog Job itself.
    */
   readonly permissions: readonly Permission[];
-  /** Returns the reference to the watchdog Job, which is named `<deployment>-canary-watchdog`. */
+  /**
+   * Returns the reference to the watchdog Job, which is named `<deployment>-canary-watchdog`. A name longer than 63
+   * characters is truncated and ends in a hash.
+   */
   getJobRef(target: Target): ObjectRef;
   /** Lists the objects that the other methods need in the cache: the watchdog Job and the state ConfigMap. */
   listReads(target: Target): readonly ObjectRef[];
@@ -63,7 +66,10 @@ export interface Watchdog {
    * if it is running, there is no state to watch, or no watchdog is configured.
    */
   start(cache: ObjectCache, orders: WatchdogOrders): readonly WriteRequest[];
-  /** Returns the API requests that delete the watchdog Job, with preconditions. Returns none if it is already gone. */
+  /**
+   * Returns the API requests that delete the watchdog Job, with preconditions. Returns none if the Job is gone, is
+   * being deleted, or lacks this action's managed-by label.
+   */
   remove(cache: ObjectCache, target: Target): readonly WriteRequest[];
   /** Reads the watchdog's health from the Job's status. A Job left by an earlier rollout counts as `absent`. */
   readHealth(cache: ObjectCache, target: Target): WatchdogHealth;

@@ -8,7 +8,10 @@ export interface WorkflowRunRequest {
   readonly ref: string;
   /** A unique id for this request. A workflow run whose name contains the id belongs to this request. */
   readonly id: string;
-  /** The inputs for the run. Only those that the workflow declares are passed. */
+  /**
+   * The inputs for the run. Only those that the workflow declares are passed. If its file cannot be read, all are sent,
+   * and the dispatch is repeated without those that GitHub rejects.
+   */
   readonly inputs: Readonly<Record<string, string>>;
 }
 

@@ -72,8 +72,9 @@ export interface Workload {
   readonly name: string;
   readonly permissions: readonly Permission[];
   /**
-   * Lists the objects that must be read to resolve the rollout's target: the Deployment, and the namespace's Services,
-   * autoscalers and Deployments. Kinds that the cluster does not serve are left out of the cache.
+   * Lists the objects that must be read to resolve the rollout's target. For a Deployment, these are the Deployment
+   * itself and the namespace's Services, Deployments, ReplicaSets, pods, autoscalers and the kinds in `request.copy`.
+   * Kinds that the cluster does not serve are left out of the cache.
    */
   discoveryReads(request: WorkloadRequest): readonly ReadRef[];
   /**
@@ -141,15 +142,17 @@ export interface Workload {
    */
   describeKeptChanges?(cache: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
   /**
-   * Computes the peak capacity that the plan uses at one time, or null if it cannot be determined. `cache` may hold the
-   * sample pod from the admission dry run.
+   * Computes the peak capacity that the plan uses at one time. Returns null for a Knative Service, which scales with
+   * its traffic. If a Deployment's peak is unknown, `pods` is 0. `cache` may hold the sample pod from the admission dry
+   * run.
    */
   computePeakResources(cache: ObjectCache, plan: Plan): PeakResources | null;
   readProgress(cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress;
   observe(cache: ObjectCache, target: Target): Readonly<Record<VersionRole, VersionStatus | null>>;
   /**
-   * Returns each version's RE2 pattern for `{{pods}}`, built from its ReplicaSets' names. It lists exact pod names if a
-   * pattern could match another workload's pods, and is null for a version without pods.
+   * Returns each version's RE2 pattern for `{{pods}}`. A Deployment's pattern is built from its ReplicaSets' names. It
+   * lists exact pod names if it could otherwise match other pods, and is null for a version without pods. A Knative
+   * pattern is built from the revision's name, and is never null.
    */
   podsExpression(cache: ObjectCache, target: Target): Readonly<Record<VersionRole, string | null>>;
   /**
@@ -164,15 +167,16 @@ export interface Workload {
    * updated.
    */
   cannotUpdate?(cache: ObjectCache, target: Target, guard: FencingGuard): string | null;
-  /** Lists the names of stable's revisions that run the released version. */
+  /** Lists the names of stable's ReplicaSets whose pod template is the released version. */
   revisionsOfRelease?(cache: ObjectCache, target: Target): readonly string[];
   /** Returns the reference to the workload that the user releases. */
   getStableRef(namespace: string, name: string): ObjectRef;
   /** Returns the reference to the object that runs the canary's pods. */
   getCanaryRef(target: Target): ObjectRef;
   /**
-   * Lists the workload's existing objects that must get the rollout's ownership annotations, which block writes from a
-   * run that has lost the lock. Objects that the rollout creates have these annotations from the start.
+   * Lists the workload's existing objects that must get the rollout's ownership markers, which block writes from a run
+   * that has lost the lock. The markers are labels on a Deployment, and annotations on other kinds. Objects that the
+   * rollout creates have them from the start.
    */
   listFencedObjects(target: Target): readonly ObjectRef[];
   /** Lists the cached pods of one version, newest first, for reading their logs. */
