@@ -46,7 +46,7 @@ import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.
  * and in which order. `stage-flags.ts` has the properties of each stage.
  */
 const STAGE_NAMES = [
-  // Stages of the `preparing` phase.
+  // Stages of the `preparing` phase. `smoke` also runs in each step, after `shift`.
   'claim',
   'prepare-application',
   'hold-autoscaler',
@@ -145,19 +145,28 @@ const stageSchema = z.object({
   isSeen: z.boolean().default(false),
   /** How often the stage's write has failed or had to be repeated. */
   attempts: countSchema,
-  /** The error message of the stage's last failed attempt. */
+  /**
+   * The last error of the stage's write, or of a poll, a save or sending the smoke tests. While a task such as a
+   * migration is waiting, it says what the task is waiting for.
+   */
   trouble: textSchema.nullable(),
   /** The reason code of the error in `trouble`, or null if it has none. */
   troubleCode: reasonCodeSchema.nullable(),
-  /** The earliest time for the next attempt. */
+  /**
+   * The earliest time for the next attempt of the stage's write or smoke tests, or `RETRY_NEVER`. It also delays saves,
+   * except while a rollback returns traffic.
+   */
   retryAt: z.union([instantSchema, z.literal(RETRY_NEVER)]),
-  /** When the desired traffic split was verified. A step's interval starts at this time. */
+  /**
+   * When the desired traffic split was verified. Some stages keep the previous stage's value. A step's interval starts
+   * only with the `bake` stage, after any smoke tests.
+   */
   verifiedAt: instantSchema.nullable(),
   /** The part of the step's interval that has elapsed, excluding waits. */
   heldMs: elapsedSchema,
   /**
-   * The time up to which the step's elapsed time (`heldMs`) has been counted. In a stage that runs tasks such as a Helm
-   * upgrade, it is when those tasks last reported a result.
+   * The time up to which the step's elapsed time (`heldMs`) has been counted. It stops advancing once the step's
+   * interval is over. In a stage that runs tasks such as a Helm upgrade, it is when those tasks last reported a result.
    */
   countedUntil: instantSchema,
 });
@@ -238,7 +247,10 @@ const stepMetricSchema = z.object({
   requests: buildPerVersionSchema(countSchema).nullable(),
   /** Each version's failed or slow requests in the step, or null for a `query` metric. */
   failures: buildPerVersionSchema(countSchema).nullable(),
-  /** The likelihood ratio against the canary, or null if the metric's test does not compute one. */
+  /**
+   * The evidence score against the canary, or null if the verdict has none. For a verdict of `failed` or `held`, it can
+   * be the combined score of all metrics.
+   */
   odds: z.number().nullable(),
   explanation: textSchema,
 });
@@ -258,7 +270,10 @@ const stepRecordSchema = z.object({
    * not verified.
    */
   verification: verificationLevelSchema.nullable(),
-  /** The canary's measured share of the traffic, in basis points. */
+  /**
+   * The canary's measured share of the traffic, in basis points. It is null if requests were not counted, or were
+   * mirrored.
+   */
   observedShare: z.number().nullable(),
   verdict: z.enum(['running', 'passed', 'failed', 'aborted', 'skipped']),
   metrics: z.array(stepMetricSchema).max(1000),
@@ -315,7 +330,7 @@ export const rolloutSchema = z.object({
   waits: z.array(waitSchema).max(1000),
   /**
    * The total time by which steps were extended because the canary's metrics looked worse than stable's, without
-   * failing. This total is capped.
+   * failing. Once it reaches `no-data-timeout`, the sequential test stops holding steps.
    */
   suspectedMs: elapsedSchema,
   /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
@@ -324,11 +339,14 @@ export const rolloutSchema = z.object({
   reason: reasonSchema.nullable(),
   /** The result of the last successful poll of the cluster, or null if this job has not polled yet. */
   observation: widenSchemaType<Observation>(observationSchema).nullable(),
-  /** When the last poll of the cluster finished, whether or not it succeeded. */
+  /**
+   * When the last poll of the cluster finished, whether or not it succeeded. It is set to 0 to force a poll at once.
+   */
   lookedAt: instantSchema,
   /**
    * When automatic rollback was given up, by requesting the removal of the annotations that the rollback patch
-   * requires. From then on, traffic is never returned automatically to a version without ready endpoints.
+   * requires. From then on, traffic is never returned automatically to a version without ready endpoints. It is reset
+   * to null if the last check before that removal finds that stable cannot be updated.
    */
   committedAt: instantSchema.nullable(),
   startedAt: instantSchema,
@@ -343,8 +361,8 @@ export const rolloutSchema = z.object({
    */
   restoredAgain: z.literal(true).exactOptional(),
   /**
-   * The pre-flight warnings from the start of the rollout. Unset in a state from a version of the action that did not
-   * record them.
+   * The pre-flight warnings and notes from the start of the rollout. An entry without `severity` is a warning. Unset in
+   * a state from a version of the action that did not record them.
    */
   findings: z
     .array(
@@ -363,32 +381,42 @@ export const rolloutSchema = z.object({
    * untrusted text.
    */
   paused: z.object({ by: textSchema, since: instantSchema }).nullable(),
-  /** The approval of the current step: when it was requested (`since`), and who gave it (`by`). */
+  /**
+   * The latest approval: its `step`, when it was requested (`since`), and who gave it (`by`, null while it is awaited).
+   * It is not cleared when the next step starts, so it may belong to an earlier step.
+   */
   approval: z.object({ step: countSchema, since: instantSchema, by: textSchema.nullable() }).nullable(),
   /** True after a `promote` command, which skips the remaining steps. */
   skipsSteps: z.boolean(),
   /**
-   * Every command that the rollout received, oldest first. The list is an audit trail, and ensures that each command
-   * takes effect only once.
+   * The commands that the rollout received, oldest first. At most 200 are saved. The list is an audit trail, and
+   * ensures that each command takes effect only once.
    */
   asked: z.array(recordedCommandSchema).max(1000),
   /**
    * True once the rollout has paused at the point that the `until` input names, or `promote` has skipped that point.
-   * The rollout then continues past it.
+   * The rollout then continues past it. A later job that sets a new `until` resets it to false.
    */
   untilReached: z.boolean(),
-  /** For a halted or paused rollout, the phase in which a command or a new run resumes it. */
+  /**
+   * The phase in which a command or a new run reopens a halted or paused rollout, or `rolling-back` while a failed
+   * canary is kept. It is null while a job runs the rollout, and if the rollout cannot be reopened.
+   */
   reopensAs: openPhaseSchema.nullable(),
   /**
-   * With `on-failure: hold`, the period for which the failed canary is kept. It is null if the canary must not be kept.
+   * With `on-failure: hold`, the period for which the failed canary is kept. While it is unset, a rollback may still
+   * keep the canary. It is null if the canary must not be kept, because a later job took over the rollback.
    */
   held: z.object({ since: instantSchema, until: instantSchema }).nullable().exactOptional(),
   /**
-   * Why the rollout halted after automatic rollback had become unavailable. It is set only while a later workflow job
-   * is working on that halted rollout.
+   * Why the rollout halted after automatic rollback had become unavailable. It is set when a later job reopens that
+   * halted rollout, and is replaced or removed when the rollout is next reopened.
    */
   haltedBy: reasonSchema.exactOptional(),
-  /** The image digests that the canary analysis began with. Unset until a canary pod has been seen ready. */
+  /**
+   * The image digests that the canary analysis began with. Digests of later canary pods are added if they are the same
+   * build or cannot be compared. Unset until a canary pod has been seen ready.
+   */
   analysed: imageDigestsSchema.exactOptional(),
   /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
   resizeAt: instantSchema.exactOptional(),
@@ -398,8 +426,9 @@ export const rolloutSchema = z.object({
    */
   undoes: z.boolean(),
   /**
-   * True while `sweep` re-checks a paused rollout. It samples the metrics once, then pauses again. Unrelated to the
-   * `checks` input.
+   * True while a job re-checks a paused rollout: it samples the metrics once, then pauses again. `sweep` does that, and
+   * so does a run that may not continue past `until`. It is also true while `sweep` reopens a halted rollout only to
+   * move traffic to the version with ready pods. Unrelated to the `checks` input.
    */
   checks: z.boolean(),
   /** The periods in which no job analysed the metrics, because the job had ended on purpose or its runner was lost. */
@@ -418,8 +447,9 @@ export const rolloutSchema = z.object({
   /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
   workflows: z.array(requestedCheckSchema).max(1000).exactOptional(),
   /**
-   * The notification state for the next workflow job: which notifications were sent, and where each message is. Unset
-   * if no notifications are configured.
+   * The notification state for the next workflow job: which notifications were sent, and where each message is. It is
+   * added when the state is saved, so the value in memory is not kept up to date. Unset if no notifications are
+   * configured.
    */
   memos: z.record(textSchema, textSchema).exactOptional(),
   /** The analysis of the generated requests. Unset until the first ones have been sent. */
@@ -443,7 +473,9 @@ export const rolloutSchema = z.object({
    * that advances the rollout. Rollback writes do not wait for the save.
    */
   revision: countSchema,
-  /** The last `revision` that was saved. */
+  /**
+   * The last `revision` that was saved. When a rollout is reopened, it is set lower than `revision` to force a save.
+   */
   savedRevision: countSchema,
   /** When the last attempt to save the state ended, whether or not it succeeded. */
   savedAt: instantSchema,
@@ -475,7 +507,8 @@ export type WriteOutcome =
   | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: ApplicationAdvance }
   /**
    * The write was rejected. `final` is true if a retry cannot help. Examples are an invalid request, a missing RBAC
-   * permission, or an object that has lost the rollout's ownership annotation.
+   * permission, or an object that has lost the rollout's ownership annotation. A rollback retries even a final
+   * rejection, unless the lock is lost.
    */
   | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string; readonly final: boolean }
   | { readonly kind: 'failed'; readonly code: ReasonCode; readonly reason: string };
@@ -502,7 +535,7 @@ export type RolloutEvent = { readonly now: Ms } & (
 
 /**
  * An operation that the state machine asks the reconciler to perform, such as a write, a poll or a timer. Each effect
- * is started once, and ends with the event that carries its id.
+ * is started once. It ends with the event that carries its id, or when the state machine removes it from `open`.
  */
 export type Effect = { readonly id: number; readonly since: Ms } & (
   | {
@@ -512,7 +545,7 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
       /**
        * True if the rollout moved to another stage while this write was in flight. The write could then land after the
        * rollback patch and undo it. During a rollback, the patch is therefore sent again once this write gets its
-       * response.
+       * response. A rollback patch that is still in flight at that time is also marked as superseded.
        */
       readonly superseded: boolean;
     }
@@ -530,7 +563,7 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
   | { readonly kind: 'smoke' }
   /** Sends one second's worth of generated requests. `share` is the canary's share of them, from 0 to 1. */
   | { readonly kind: 'load'; readonly share: number }
-  /** Starts, finds, polls or cancels the run of a workflow check. */
+  /** Starts, finds, polls or cancels a workflow check or a Job check. */
   | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }
   /**
    * Removes the annotation through which a user sent a command, once the command has been handled and recorded in the

@@ -12,7 +12,8 @@ export interface RunOrder {
   readonly workflow: string;
   readonly number: number;
   /**
-   * The triggering event with a qualifier, such as `push main`, `push tag`, `release published` or `pull_request 7`.
+   * The triggering event, such as `push main`, `push tag`, `release published` or `pull_request 7`. Other events have
+   * no qualifier. With `workflow_run`, it is the triggering run's event, and only `push` has a qualifier.
    */
   readonly trigger: string;
 }
@@ -24,7 +25,10 @@ export interface RunAttempt {
    * action saved the run.
    */
   readonly order?: RunOrder;
-  /** The number of the run attempt, starting at 1. Unset whenever `order` is unset. */
+  /**
+   * The number of the run attempt, starting at 1. With `workflow_run`, re-runs of the triggering run count too. Unset
+   * whenever `order` is unset.
+   */
   readonly attempt?: number;
   /** Identifies the step within its workflow run, and is the same in every attempt. Unset whenever `order` is unset. */
   readonly step?: string;

@@ -7,16 +7,20 @@ import type { ReasonCode } from './reason.ts';
 import type { Placeholder } from './spec.ts';
 
 /**
- * The series of one cumulative counter. Its points are raw samples, never rates. They are ordered oldest first, and
- * have the provider's own timestamps in epoch ms.
+ * The series of one cumulative counter. Its points are counter values, never rates. They are ordered oldest first, with
+ * timestamps in epoch ms. For a provider that reports counts in time buckets, the values are running totals that the
+ * action adds up.
  */
 export interface Series {
   /**
-   * A unique id that stays the same over time. It consists of the series' labels, without the metric name and without
-   * replica labels.
+   * A unique id that stays the same over time. It consists of the series' labels, without replica labels. The metric
+   * name is left out, unless the query sets `named` or its selector covers several metrics.
    */
   readonly id: string;
-  /** The value of the `pod` label, or null if the series has none. */
+  /**
+   * The value of the `pod` label, or null if the series has none. For a preset, the analysis replaces it with the value
+   * of the label that `Signals.podLabel` names.
+   */
   readonly pod: string | null;
   readonly points: readonly (readonly [at: Ms, value: number])[];
 }
@@ -30,8 +34,8 @@ export interface BucketSeries extends Series {
 }
 
 /**
- * Parses the labels from the id of a series that came from Prometheus or from a pod. The ids of other sources yield no
- * labels.
+ * Parses the labels from a series' id. A series from a provider that reports in time buckets has at most a `pod` label.
+ * An id that is not a JSON list of label pairs yields no labels.
  */
 export const parseSeriesLabels = (id: string): ReadonlyMap<string, string> =>
   new Map(id.startsWith('[[') ? (JSON.parse(id) as [string, string][]) : []);
@@ -41,8 +45,8 @@ export type Sample = {
   readonly metric: string;
   readonly arm: VersionRole;
   /**
-   * True if the sample includes a direct scrape of the pods. Every poll then returns new data, without waiting for a
-   * scrape interval.
+   * True if the provider's sample is merged with a direct scrape of the pods. Every poll then returns new data, without
+   * waiting for a scrape interval. Unset once the pods have failed to respond for several polls.
    */
   readonly isAhead?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */

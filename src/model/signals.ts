@@ -29,12 +29,12 @@ export const signalsSchema = z.object({
   statusLabel: textSchema.nullable(),
   /**
    * The label that holds the name of the application's pod. It is null if a router counts the requests, and not the
-   * application.
+   * application. Linkerd's inbound proxy counts as the application.
    */
   podLabel: textSchema.nullable(),
   /** The labels whose values identify an HTTP route. The list is empty if the series have none. */
   routeLabels: z.array(textSchema).max(10),
-  /** The HTTP routes on which stable serves the most requests. */
+  /** The HTTP routes on which stable serves the most requests, busiest first. Health check routes are left out. */
   routes: z.array(textSchema).max(100),
   /**
    * The kubelet probes that the request counters include, and that no HTTP route label distinguishes from user
@@ -43,12 +43,14 @@ export const signalsSchema = z.object({
   probes: z.array(countedProbeSchema).max(100),
   /**
    * Whether the application's request counters also count the scrapes of its metrics endpoint. `maybe` means that there
-   * was no data from before the rollout to decide it.
+   * was no data from before the rollout to decide it. `not-counted` is also used if that data is inconclusive, or if a
+   * route label separates the scrapes from user requests.
    */
   scrapes: z.enum(['counted', 'not-counted', 'maybe']),
   /**
-   * Stable's usual ratio of failed requests before the rollout. For a latency metric, it is the ratio of slow requests
-   * at each analysed histogram bucket boundary. The list is empty if there was no earlier data.
+   * Stable's usual ratio of failed requests before the rollout: the higher of the ratios over its whole history and
+   * over the last two minutes. For a latency metric, it is the ratio of slow requests at each analysed histogram bucket
+   * boundary. The list is empty if there was no earlier data.
    */
   baseline: z.array(z.number().min(0).max(1)).max(50),
 });

@@ -30,8 +30,9 @@ import type { Cohort } from './traffic.ts';
 export interface Spec extends FollowedSpec {
   readonly command: 'run' | 'plan' | 'rollback';
   /**
-   * The new images, in the order of the input. The list is empty for `rollback`, which releases stable's previous
-   * version. If `container` is null, the Deployment must have exactly one container.
+   * The new images, in the order of the input. The list is empty for `rollback`, and if `manifest`, `helm` or `apply`
+   * alone defines the new version. If `container` is null, the image goes to the only container, or to the only one
+   * that runs its repository. With `manifest`, a null `container` requires exactly one container.
    */
   readonly images: readonly ImageChange[];
   /** The manifest with the new version's complete pod template, or null if only images are released. */
@@ -51,7 +52,10 @@ export interface Spec extends FollowedSpec {
   readonly workload?: string;
   /** An existing Deployment to use as the canary. If null, the action creates one. */
   readonly canaryDeployment: string | null;
-  /** The Deployment's namespace. If null, the namespace of the kubeconfig context is used. */
+  /**
+   * The Deployment's namespace. If null, the namespace from `helm` or `apply` is used, and otherwise that of the
+   * kubeconfig context.
+   */
   readonly namespace: string | null;
   /** The name of stable's Service. If null, the Service is found by the labels of stable's pods. */
   readonly service: string | null;
@@ -68,11 +72,12 @@ export interface Spec extends FollowedSpec {
    */
   readonly fallsBackToSelector?: true;
   /**
-   * The configured number of canary pods, as a fixed size or as a minimum. If unset, the canary gets its weight's share
-   * of stable's pod count.
+   * The configured number of canary pods, as a fixed size or as a minimum. At weight 100%, a fixed size is only a
+   * minimum. If unset, the canary gets its weight's share of stable's pod count, or with `match` the share of its
+   * highest weight.
    */
   readonly canarySize?: { readonly replicas: number; readonly isFixed: boolean };
-  /** True with `skip-analysis`. `steps` is then a single short step, and nothing is analysed. */
+  /** True with `skip-analysis`. `steps` is then a single short step, and `metrics`, `checks` and `load` are ignored. */
   readonly skipsAnalysis?: true;
   readonly metrics: readonly ConfiguredMetric[];
   readonly sources: SourcesSpec;
@@ -84,9 +89,15 @@ export interface Spec extends FollowedSpec {
   readonly noDataTimeoutMs: Ms;
   readonly podLogs: 'summary' | 'comment' | 'off' | 'auto';
   readonly failOnRollback: boolean;
-  /** How long to wait for another rollout of the same Deployment to finish. */
+  /**
+   * How long to wait for another rollout of the same Deployment to finish. The wait also applies to the release's other
+   * Deployments. While one of those has a running rollout, the limit is at least `timeoutMs`.
+   */
   readonly lockWaitMs: Ms;
-  /** Whether to resume or roll back an earlier rollout of the same images whose runner died. */
+  /**
+   * Whether to resume or roll back an open rollout of the same release that no job is running. That includes a rollout
+   * that was left paused.
+   */
   readonly onExpired: 'resume' | 'rollback';
   /** How the rollout handles pauses, approvals, cancellation and a failed canary. */
   readonly conduct: RolloutPolicy;
@@ -125,7 +136,9 @@ export interface ClusterOptionsSpec {
    * `Finding.allow`.
    */
   readonly allow: readonly string[];
-  /** The kinds of objects that are copied for the canary. */
+  /**
+   * The `copy` input: kinds of objects to copy for the canary. Pre-flight adds the kinds that are copied by default.
+   */
   readonly copy: readonly CopiedKind[];
   /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
   readonly promoteAt: Infer<typeof promoteAtSchema>;
@@ -159,7 +172,7 @@ export interface Manifest {
    * error be reported at the right line.
    */
   readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePosition>>;
-  /** The other objects in the manifest file, which are not released. */
+  /** The other objects in the manifest file, which are not released. Helm test hooks are left out. */
   readonly others: readonly ManifestObject[];
 }
 
@@ -176,7 +189,8 @@ export interface ManifestObject {
   readonly name: string;
   readonly line: number;
   /**
-   * For a ConfigMap or a Service, the fields that can be compared with the live object. It is null for all other kinds.
+   * The fields that can be compared with the live object, such as a ConfigMap's `data` or a Service's `spec`. It is
+   * null for a Secret, and for any other kind that `COMPARED_FIELDS_BY_KIND` does not list.
    */
   readonly content: { readonly [member: string]: Json } | null;
 }
@@ -186,7 +200,7 @@ export interface PlannedChart {
   readonly objects: readonly ObjectRef[];
   /** The stable Deployment as it will be after the Helm upgrade. Unset if that is unknown. */
   readonly deployment?: KubeObject;
-  /** True if Helm runs with `--force`, which replaces each object instead of patching it. */
+  /** True if Helm runs with `--force` or `--force-replace`, which replaces each object instead of patching it. */
   readonly replacesObjects: boolean;
 }
 
@@ -208,14 +222,20 @@ const approvalSchema = z.object({
 export const policySchema = z.object({
   /** The point at which the job ends and leaves the rollout `paused`. If null, the job runs the rollout to its end. */
   until: untilSchema.nullable(),
-  /** How long the rollout may stay paused, whether during a run or between two runs. */
+  /**
+   * How long the rollout may stay paused, whether during a run or between two runs. It is also how long `on-failure:
+   * hold` keeps a failed canary.
+   */
   holdMs: durationSchema,
   /**
    * With `keep`, cancelling the workflow pauses the rollout instead of rolling it back. This applies only while
    * automatic rollback is still possible.
    */
   onCancel: z.enum(['rollback', 'keep']),
-  /** With `hold`, a failed canary is kept without traffic. If unset, it is deleted. */
+  /**
+   * With `hold`, a canary that failed its analysis, a check or readiness is kept without traffic for `holdMs`. After
+   * any other rollback, or if unset, the canary is removed.
+   */
   onFailure: z.literal('hold').exactOptional(),
   approval: approvalSchema,
 });
@@ -246,8 +266,8 @@ export interface ControlSpec extends FollowedControlSpec {
   /** The Deployment to act on. With `status` and `sweep`, null means every rollout in the namespace. */
   readonly deployment: string | null;
   /**
-   * The namespace to act in. If null, the kubeconfig context's namespace is used. With `status` and `sweep`, `*` means
-   * all namespaces.
+   * The namespace to act in. If null, the namespace from `helm` or `apply` is used, and otherwise that of the
+   * kubeconfig context. With `status` and `sweep`, `*` means all namespaces.
    */
   readonly namespace: string | null;
   /** The metrics settings for a rollout that this command has to take over. */
@@ -268,7 +288,10 @@ export interface ImageChange {
 export type RouteChoice =
   | { readonly kind: 'replicas' }
   | { readonly kind: 'selector' }
-  /** Routes that the user listed as `KIND/NAME`, with the kind in lower case, as in `httproute/checkout`. */
+  /**
+   * Routes that the user listed as `KIND/NAME`. The kind is normalised to its first alias, which is in lower case, as
+   * in `httproute/checkout` or `ksvc/checkout`.
+   */
   | { readonly kind: 'objects'; readonly routes: readonly NamedRoute[] };
 
 export interface NamedRoute {
@@ -320,8 +343,8 @@ const querySchema = z.string().max(64 * 1024);
  */
 const evidenceMetricSchema = commonMetricSchema.extend({
   /**
-   * Above this failure ratio, the canary is rolled back if it is also worse than stable. While both versions are above
-   * it, the weight does not rise.
+   * A canary above this failure ratio is rolled back if stable is below it, or if the canary is also worse than stable.
+   * While both versions are above it, the weight is held, for at most `no-data-timeout` in total.
    */
   ceiling: ratioLimitSchema.nullable(),
   /** The failure ratio below which the canary is never rolled back. */
@@ -362,7 +385,8 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
   signals: signalsSchema.exactOptional(),
   /**
    * The latency above which a request counts as slow, in the histogram's unit. It must be one of the histogram's bucket
-   * boundaries. If null, suitable boundaries are chosen from stable's latencies before the rollout.
+   * boundaries. If null, suitable boundaries are chosen from stable's latencies before the rollout. Such boundaries are
+   * also added if stable routinely exceeds this one.
    */
   bound: z.number().finite().nullable(),
   unit: textSchema.nullable(),
@@ -383,14 +407,17 @@ const measuredMetricSchema = commonMetricSchema.extend({
   /** How far the canary's value may fall below stable's, as a fraction. 0.2 means 20% below stable. */
   maxDecrease: z.number().exactOptional(),
   unit: textSchema.nullable(),
-  /** The number of failed measurements that one step tolerates. */
+  /** The number of failed measurements that one step tolerates. It is ignored if `failedChecks` is set. */
   failureLimit: countSchema,
   /**
    * The number of failed measurements in the whole rollout that triggers a rollback. The weight does not rise while
    * measurements fail. If null, this limit is off.
    */
   failedChecks: countSchema.nullable(),
-  /** The time between two measurements. */
+  /**
+   * The time between two measurements. It is ignored for a provider that reports in time buckets, where each bucket is
+   * one measurement.
+   */
   everyMs: pollIntervalSchema,
 });
 
@@ -399,8 +426,8 @@ export const metricSpecSchema = widenSchemaType<MetricSpec>(
 );
 
 /**
- * A `metrics` entry with `auto` or the name of a preset. It expands into the preset's metrics, which are each named
- * `NAME: …`.
+ * A `metrics` entry with `auto` or the name of a preset. It expands into the metrics `NAME: failures` and `NAME:
+ * latency`. If there is no latency histogram, it expands into one error metric named `NAME`.
  */
 export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
   readonly kind: 'preset';
@@ -454,14 +481,18 @@ export interface AnalysisSpec {
   readonly requireEvidence: number | null;
   /** The warm-up period: a pod's requests are not analysed for this long after the pod is first seen. */
   readonly ignoreFirstMs: Ms;
-  /** The minimum number of canary requests that a step needs. */
+  /**
+   * The minimum number of canary requests that a step needs. With low traffic, it applies to the whole rollout instead,
+   * unless `isPerStep` is set.
+   */
   readonly minRequests: number;
   /** True if the user set `min-requests`. It then applies to every step, however low the traffic is. */
   readonly isPerStep?: true;
   readonly mode: 'decide' | 'dry-run';
   /**
-   * Whether pod restarts and failing probes can fail the rollout (`decide`) or are only reported (`dry-run`). Unset
-   * unless `metrics` has a `preset: pods` entry.
+   * Whether pod restarts and failing probes can fail the rollout (`decide`) or are only reported (`dry-run`). `mode:
+   * dry-run` overrides `decide`. Unset unless `metrics` has a `preset: pods` entry. If unset, pods are still analysed,
+   * according to `mode`.
    */
   readonly pods?: 'decide' | 'dry-run';
 }
