@@ -65,12 +65,13 @@ export const evidenceSchema = z.object({
   starts: z.array(evidenceStartSchema).max(1000),
   /**
    * For each version, the log-likelihood ratios for the hypothesis that its error rate exceeds the metric's `ceiling`.
-   * They are in the order of `starts`. The lists are empty if the metric has no ceiling.
+   * Each list holds one set of ratios for each entry of `starts`. The lists are empty if no ceiling applies. For a
+   * latency metric, it applies only at the user's `bound`.
    */
   ceiling: z.object({ subject: logRatiosSchema, reference: logRatiosSchema }),
   /**
-   * The log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `floor`, in the order of
-   * `starts`. Below its floor, the canary is never rolled back. Empty if the metric has no floor.
+   * The log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `floor`, one set for each
+   * entry of `starts`. Empty if no floor applies. For a latency metric, it applies only at the user's `bound`.
    */
   floor: logRatiosSchema,
   /**
@@ -149,17 +150,21 @@ export type Overdispersion = Infer<typeof overdispersionSchema>;
 
 export const verdictSchema = z.object({
   /**
-   * The metric's verdict. `pending` means that there is too little data. `held` means that the canary looks worse, so
-   * the weight does not rise.
+   * The metric's verdict. `pending` means that there is too little data. `held` means that the weight does not rise,
+   * because the canary looks worse or both versions are unhealthy. `ignored` means that the metric is not analysed, as
+   * in a step with too little traffic.
    */
   kind: z.enum(['pass', 'pending', 'held', 'failed', 'ignored']),
-  /** The likelihood ratio against the canary, or null if the metric's test does not compute one. */
+  /**
+   * The likelihood ratio against the version under test. With `held` or `failed`, it can be the combined score of all
+   * metrics. Null with `pending` or `ignored`, and if the test that decided does not compute one.
+   */
   odds: z.number().nullable(),
-  /** A one-sentence explanation of the verdict, with the measured numbers. */
+  /** A short explanation of the verdict, with the measured numbers. */
   explanation: textSchema,
   /**
-   * The additional check of a metrics preset, such as `client-errors` or `per-route`, that caused the verdict. Unset if
-   * the overall error rate or latency decided it.
+   * The additional check of a metrics preset, such as `client-errors` or `per-route`, that failed the metric. Unset for
+   * any other verdict, including a `held` from such a check.
    */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
 });
@@ -177,7 +182,10 @@ const streamSchema = z.object({
    * period. A value is null until that version has reported an increase.
    */
   pending: buildPerVersionSchema(requestCountsSchema.nullable()),
-  /** Each version's requests and failures over the whole rollout. */
+  /**
+   * Each version's analysed requests and failures, which leave out the `ignore-first` period. They start again from
+   * zero after a mirroring or `match` step.
+   */
   total: buildPerVersionSchema(requestCountsSchema),
   /** The state of the sequential test that compares how often the two versions' requests fail or are too slow. */
   evidence: evidenceSchema,
@@ -229,7 +237,10 @@ const stepResponsesSchema = z.object({
 export type StepResponses = Infer<typeof stepResponsesSchema>;
 
 const stepTrafficSchema = z.object({ step: indexSchema, ms: elapsedSchema, canary: countSchema, stable: countSchema });
-/** The number of requests that each version served in one step. */
+/**
+ * The estimated number of requests that each version served in `ms` of one step. A scrape that spans two steps is
+ * divided between them.
+ */
 export type StepTraffic = Infer<typeof stepTrafficSchema>;
 
 const trafficCountsSchema = z.object({
@@ -256,7 +267,10 @@ const latencyProfilesSchema = z.object({
   /** The request counts by latency, without the long warm-up of new pods (two minutes and 20 requests per pod). */
   warm: routeCountsSchema,
 });
-/** The latency of both versions, by HTTP route. It is used to detect a slowdown. */
+/**
+ * The latency of both versions: request counts and latency sums by HTTP route, and slow requests by bucket boundary. It
+ * is used to detect a slowdown.
+ */
 export type LatencyProfiles = Infer<typeof latencyProfilesSchema>;
 
 const warmUpSchema = z.object({ since: instantSchema, pods: countSchema, requests: countSchema });
@@ -267,7 +281,10 @@ const warmUpSchema = z.object({ since: instantSchema, pods: countSchema, request
 export type WarmUp = Infer<typeof warmUpSchema>;
 
 const uncountedErrorsSchema = z.object({
-  /** The number of 5xx responses in the `requests` series. */
+  /**
+   * The number of 5xx responses in the `requests` series that the `failures` selector neither matches nor excludes on
+   * purpose. If that selector reads a different Prometheus metric, all 5xx responses are counted.
+   */
   errors: countSchema,
   /**
    * The failures that the metric's `failures` selector counted while the 5xx responses in `errors` were counted. It
@@ -289,7 +306,7 @@ export const metricStateSchema = z.object({
    * has one for each analysed histogram bucket boundary. A `query` metric has none.
    */
   streams: z.array(streamSchema).max(50),
-  /** The number of failures of each canary pod that had any, for at most 50 pods. */
+  /** The number of failures of each canary pod that had any, for at most 50 pods. Only an error metric records them. */
   failuresByPod: z.record(z.string().max(253), countSchema),
   /**
    * The pods whose counters decreased. Each stays here until a poll of the pods shows whether it restarted. The list is
@@ -298,14 +315,23 @@ export const metricStateSchema = z.object({
   doubts: widenSchemaType<readonly SuspectedCounterReset[]>(z.tuple([])),
   /**
    * The version under test. It is the canary until automatic rollback is no longer available, and then the updated
-   * stable.
+   * stable. The field changes at the metric's next query. For a `query` metric it stays `canary`.
    */
   subject: z.enum(['stable', 'canary']),
-  /** For a dry-run metric, when it would first have rolled the release back, and why. */
+  /**
+   * When the metric would first have rolled the release back, and why. It is recorded for a dry-run metric, and for
+   * every metric if the whole analysis is a dry run. Null if there was no such failure.
+   */
   wouldHave: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
-  /** Each version's requests and failures in the current step. A `query` metric does not use them. */
+  /**
+   * Each version's requests and failures in the current step. For a latency metric, failures are the requests slower
+   * than its first bound. A `query` metric does not use them.
+   */
   step: buildPerVersionSchema(requestCountsSchema),
-  /** Each version's requests and failures in the whole rollout. A `query` metric does not use them. */
+  /**
+   * Each version's requests and failures in the whole rollout, except for a mirroring step. For a latency metric,
+   * failures are the requests slower than its first bound. A `query` metric does not use them.
+   */
   total: buildPerVersionSchema(requestCountsSchema),
   /**
    * The number of requests that each version served since the weight was verified, counted only between scrapes after
@@ -320,19 +346,26 @@ export const metricStateSchema = z.object({
    */
   shareMs: buildPerVersionSchema(elapsedSchema).optional(),
   /**
-   * Requests that are not yet included in the measured traffic share (`share`), because one version's counters have
-   * dropped. They are added once both versions are counted over the same period. This field is not saved.
+   * Requests that are not yet included in the measured traffic share (`share`), because one version has no data or its
+   * counters have dropped. They are added once both versions are counted over the same period, and discarded if the gap
+   * cannot be filled. This field is not saved.
    */
   unshared: widenSchemaType<PendingShareCounts>(
     z.object({ stable: z.literal(0), canary: z.literal(0), scrapes: z.literal(0) }),
   ),
-  /** The number of consecutive scrapes, since the weight was verified, that showed no request on any canary pod. */
+  /**
+   * The number of consecutive scrapes, since the weight was verified, that showed no request on any canary pod. A
+   * `query` metric sets it only during the drain: to the number that confirms the drain, or to 0.
+   */
   quietScrapes: countSchema,
-  /** When the metrics provider last returned usable data for this metric. */
+  /**
+   * When the metrics provider last returned usable data for this metric, or null if it never has. With a provider that
+   * reports in time buckets, it is also set while the first bucket at a weight is incomplete.
+   */
   sampledAt: instantSchema.nullable(),
   /**
-   * For a metrics provider that reports counts in fixed time buckets, the end of the newest bucket that was read for
-   * each version.
+   * For a metrics provider that reports in fixed time buckets, the end of the newest bucket that was read for each
+   * version.
    */
   toldUntil: buildPerVersionSchema(instantSchema).exactOptional(),
   /** For a `query` metric, each version's last value. */
@@ -341,15 +374,24 @@ export const metricStateSchema = z.object({
   measurements: countSchema,
   /** For a `query` metric, the number of failed measurements in this step. */
   failed: countSchema,
-  /** For a `query` metric, the number of failed measurements in the whole rollout. */
+  /**
+   * For a `query` metric, the number of failed measurements over all steps. It is reset after a mirroring or `match`
+   * step, and when `promote` retries stable's update.
+   */
   failedInAll: countSchema,
-  /** Since when the metric has had no usable data for the canary, or null if it has data. */
+  /**
+   * Since when the metric has had no usable data, or null if it has data. Missing data of the reference version also
+   * counts if the metric needs it. A new weight clears the field.
+   */
   noDataSince: instantSchema.nullable(),
   /** Why the metric has no usable data, or null if it has data. */
   noDataWhy: textSchema.nullable(),
   /** The metric's latest verdict. */
   verdict: verdictSchema,
-  /** The number of user requests that each version served, by HTTP route. Counting stops when stable is updated. */
+  /**
+   * Each version's user requests by HTTP route, with their failures, statuses, slow requests and latency sums. Counting
+   * stops when stable is updated. The field is not saved if the state would be too large.
+   */
   counts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
   /** The HTTP routes that `counts` lists individually. */
   routes: z.array(textSchema).max(100).exactOptional(),
@@ -359,27 +401,42 @@ export const metricStateSchema = z.object({
   isPartial: flagSchema,
   /** The 5xx responses that a user-written `failures` selector misses, counted from the first such response on. */
   uncounted: buildPerVersionSchema(uncountedErrorsSchema).exactOptional(),
-  /** The responses of both versions in each step. Only a preset's error metric records them. */
+  /**
+   * The responses of both versions in each of the last 10 steps, except for a step at 100%. Only a preset's error
+   * metric records them. The field is not saved if the state would be too large.
+   */
   responses: z.array(stepResponsesSchema).max(100).optional(),
-  /** The requests that each version served in each step, and the period for which the canary has served no users. */
+  /**
+   * The requests that each version served in each step, and the period for which the canary has served no users. Only a
+   * preset's error metric records them, at weights between 0% and 100%. Unset under Flagger or Argo Rollouts.
+   */
   traffic: trafficCountsSchema.optional(),
   /**
    * Set if both versions are doing far worse than stable did before the rollout. Only a preset's metrics are checked
    * for this. `index` identifies the affected error rate or latency threshold in `streams`.
    */
   degraded: z.object({ since: instantSchema, at: instantSchema, index: indexSchema, ratio: countSchema }).optional(),
-  /** The latency of both versions by HTTP route. Only a latency metric records it. */
+  /**
+   * The latency of both versions by HTTP route. Only a latency metric records it. The field is not saved if the state
+   * would be too large.
+   */
   latency: latencyProfilesSchema.optional(),
-  /** How far the version under test (normally the canary) has warmed up since it last got new pods. */
+  /**
+   * How far the version under test (normally the canary) has warmed up since it last got new pods. Only a latency
+   * metric records it.
+   */
   warmUp: warmUpSchema.optional(),
   /**
-   * The last sample of each counter series, from which the next increase is computed. The key is the version, selector
-   * and series id. This field is not saved, so a resumed rollout counts from its first new sample.
+   * The last sample of each counter series, from which the next increase is computed. Its key is the counter's role
+   * (such as `requests`), the version and the series id. Other keys hold times, such as when a pod was first seen
+   * (`pod|`) and since when a counter has been below its maximum (`low|`). This field is not saved, so a resumed
+   * rollout counts from its first new sample.
    */
   cursors: z.record(z.string(), z.tuple([instantSchema, z.number()])),
   /**
-   * For each pod, a fingerprint that changes when a container restarts (`VersionStatus.lives`), as of the last read of
-   * its counters. The key is the version and pod. This field is not saved.
+   * For each pod, a fingerprint that changes when a container restarts (`VersionStatus.lives`). It dates from the first
+   * read of the pod's counters, or from their last confirmed reset. The key is the version and pod. This field is not
+   * saved.
    */
   lives: z.record(z.string(), z.string()),
 });
@@ -399,8 +456,8 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
 export interface OpenReading extends ScrapeReading {
   readonly step: number;
   /**
-   * How far the pod had warmed up at this scrape. The latency counts `started` and `warm` use it to leave out scrapes
-   * from the warm-up.
+   * How far the version as a whole had warmed up at this scrape. The latency counts `started` and `warm` use it to
+   * leave out scrapes from the warm-up.
    */
   readonly warmth: 'cold' | 'started' | 'warm';
 }
@@ -409,7 +466,10 @@ export interface OpenReading extends ScrapeReading {
 export type ComparisonState = Pick<MetricState, 'streams' | 'responses' | 'latency'>;
 
 export interface RecentReadings {
-  /** Both versions' scrapes from the last few minutes. */
+  /**
+   * Both versions' scrapes from the last 45 seconds, or the last four `counterMs` if that is longer. Older scrapes are
+   * kept while an entry of `open` needs them.
+   */
   readonly readings: Readonly<Record<VersionRole, readonly ScrapeReading[]>>;
   readonly open: readonly OpenReading[];
   /**

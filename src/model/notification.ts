@@ -65,7 +65,10 @@ export interface ReleaseEvent {
   readonly kind: 'started' | 'step' | 'approval' | 'paused' | 'halted' | 'promoted' | 'rolled-back' | 'aborted';
   readonly at: Ms;
   readonly text: string;
-  /** True if the event needs attention, because something was rolled back or a person must act. */
+  /**
+   * True if the event needs attention: a rollback, an abort, a halt, a pending approval, or a pause caused by a
+   * cancelled run. False for a rollout that was superseded.
+   */
   readonly calls: boolean;
   /** For a `step` event, the step's number (starting at 1) and its weight in percent. */
   readonly step?: { readonly number: number; readonly weight: number };

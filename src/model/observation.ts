@@ -7,8 +7,9 @@ import { trafficSchema, verificationSchema } from './traffic.ts';
 
 export const imageDigestsSchema = z.object({
   /**
-   * The `image@digest` values that the nodes report, sorted and without duplicates. The list is empty if they are
-   * unknown.
+   * The `image@digest` values of the released containers in pods of the current template, sorted. The canary's list
+   * also has the other digests under which a node knows these images. For Knative, the values come from the revision's
+   * status. The list is empty if they are unknown.
    */
   imageIds: z.array(textSchema).max(1000),
   /**
@@ -24,32 +25,52 @@ export type ImageDigests = Infer<typeof imageDigestsSchema>;
 
 const versionStatusSchema = z.object({
   uid: textSchema,
-  /** The desired number of pods. */
+  /** The desired number of pods. Always 1 for a Knative revision. */
   replicas: countSchema,
-  /** The number of ready pods, from the Deployment's status for its current generation. */
+  /**
+   * The number of ready pods from the Deployment's status, even if that status is from an older generation. It is 0
+   * while a user's canary Deployment runs another version. A Knative revision counts as one pod.
+   */
   ready: countSchema,
   /**
-   * The number of ready, non-terminating endpoints in the Service's EndpointSlices. It is null if there is no Service,
-   * or if the poll did not read them.
+   * The number of this version's ready, non-terminating endpoints in the Service's EndpointSlices. It is null if the
+   * version has no Service or the slices were not read, and 0 if the Service was deleted.
+   *
+   * A `light` poll does not read the slices. The canary's value is then null, and stable's comes from an earlier poll.
+   * While stable's Service selects the canary, stable's value is its number of ready pods.
    */
   endpoints: countSchema.nullable(),
-  /** True if every pod is ready and has the current template, and no pod of an older template is left. */
+  /**
+   * True if every pod is ready and has the current template, and no pod of an older template is left. For Knative,
+   * Flagger and Argo Rollouts, only readiness is checked.
+   */
   rolledOut: z.boolean(),
-  /** The hash of the pod template. */
+  /**
+   * The hash of the pod template. For Knative, stable keeps its original hash while the Service has the released
+   * template.
+   */
   template: textSchema,
-  /** The hash of the pod template without its restart annotations. Unset if the template has none. */
+  /**
+   * The hash of the pod template without the annotations and variables that `kubectl rollout restart` and Reloader add.
+   * Unset if the template has none.
+   */
   version: textSchema.exactOptional(),
-  /** True if the pod template is the new version that this rollout releases. */
+  /** True if stable's Deployment has the new version that this rollout releases. Never set for the canary. */
   isReleased: flagSchema,
   images: z.array(containerImageSchema).max(100),
   ...imageDigestsSchema.shape,
-  /** Groups of image ids that a node lists as the same image. Unset if the nodes were not read. */
+  /**
+   * Groups of image ids that a node lists as the same image. Unset if there are none, or if the nodes were not read.
+   */
   aliases: z.array(z.array(textSchema)).max(1000).exactOptional(),
-  /** Describes why pods are not ready, from their waiting reason and last state. */
+  /**
+   * Describes why pods are missing or not ready, from their states or the workload's conditions. Null if all are ready,
+   * or if no cause is known.
+   */
   problem: textSchema.nullable(),
   /**
-   * The Kubernetes reason why pods fail to start, such as `ImagePullBackOff`. Unset if the pods are ready or still
-   * starting normally.
+   * The Kubernetes reason why the canary's pods fail to start, such as `ImagePullBackOff`. Unset if they are ready or
+   * still starting normally. Never set for stable.
    */
   failure: textSchema.exactOptional(),
   /**
@@ -80,11 +101,14 @@ export const observationSchema = z.object({
   /** Why the route's traffic split cannot be interpreted, or null if it can. */
   trafficProblem: textSchema.nullable(),
   /**
-   * The field manager of another client, if that client was the last to write the route fields that the rollout
-   * manages. The text is untrusted.
+   * Another client that wrote the rollout's route fields after this action did. It is a known tool's name, or else the
+   * field manager, which is untrusted text. Null if there is none, or if `asWanted` is true.
    */
   changedBy: textSchema.nullable(),
-  /** True if the route already has the desired traffic split, so that applying it would write nothing. */
+  /**
+   * True if the route already has the desired traffic split, so that applying it would write nothing. During a
+   * rollback, a missing canary backend counts as weight 0.
+   */
   asWanted: z.boolean(),
   /** How far the router has confirmed the desired traffic split. */
   verification: verificationSchema.nullable(),
@@ -103,7 +127,8 @@ export const observationSchema = z.object({
 
 /**
  * The result of one poll of the cluster, as the router and workload adapters interpret it. `canaryPods` and `health`
- * exist only in memory, and are not restored from the saved state.
+ * are not restored from the saved state. Under Flagger or Argo Rollouts the route is not read. Only `at`, `stable`,
+ * `canary` and `health` then hold real values.
  */
 export interface Observation extends Infer<typeof observationSchema> {
   /**

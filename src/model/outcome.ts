@@ -35,8 +35,9 @@ export type RunOutcome =
       readonly findings: readonly Finding[];
     }
   /**
-   * The outcome of `command: status`, of `command: sweep`, or of a command sent to the job that runs the rollout.
-   * `failed` is true if `sweep` could not recover an orphaned rollout.
+   * The outcome of `status`, `sweep` or `migrate`, or of a command sent to the job or controller that runs the rollout.
+   * `failed` is true if `sweep` could not recover a rollout, or if an `abort` or `promote` sent to Flagger or Argo
+   * Rollouts did not end the release that way.
    */
   | {
       readonly kind: 'accepted';
@@ -47,25 +48,27 @@ export type RunOutcome =
   | { readonly kind: 'planned'; readonly reason: Reason; readonly details: PlanDetails }
   | FirstRelease
   /**
-   * The rollout has reached a terminal phase. `signs` has the pods' resource usage and logged errors for the report.
+   * This job's part of the rollout is over: it was promoted, rolled back, halted or left for a later job. `signs` has
+   * the pods' resource usage and logged errors for the report.
    */
   | { readonly kind: 'finished'; readonly rollout: Rollout; readonly signs?: PodDiagnostics };
 
 /**
- * The outcome for a Deployment that did not exist yet. It is created directly from its manifest, because there is no
- * stable version to compare it with.
+ * The outcome of a release without a canary. Either the Deployment did not exist yet, or the release does not change
+ * stable's pods.
  */
 export interface FirstRelease {
   readonly kind: 'first-release';
   /**
-   * The result of creating a Deployment for the first time. With `rolled-back` or `aborted`, the Deployment was deleted
-   * again. With `halted`, it still exists and needs manual action.
+   * The result of the release. With `rolled-back` or `aborted`, the new Deployment was deleted again. If `application`
+   * is set, they mean instead that the release stopped before it changed an existing object. `halted` needs manual
+   * action, and the Deployment may or may not exist.
    */
   readonly status: 'planned' | 'promoted' | 'rolled-back' | 'aborted' | 'halted';
   readonly reason: Reason;
   readonly subject: ReleaseSubject;
   readonly rolloutId: string;
-  /** When the first release started and finished, or null if nothing was written. */
+  /** When the release started and finished, or null with the status `planned`. */
   readonly times: { readonly startedAt: Ms; readonly finishedAt: Ms } | null;
   readonly findings: readonly Finding[];
   /** With the status `planned`, the RBAC Role that the release needs, as YAML. */
@@ -81,14 +84,22 @@ export interface FirstRelease {
 export interface RolloutEntry {
   readonly namespace: string;
   readonly deployment: string;
-  /** The saved rollout. It is null if the state cannot be read, and `note` then explains why. */
+  /**
+   * The saved rollout. It is null if the state cannot be read, or if there is only a lock. `note` then explains why.
+   */
   readonly rollout: Rollout | null;
   readonly lock: 'held' | 'free';
-  /** The URL of the workflow run that holds the lock, or that held it last. */
+  /**
+   * The URL of the workflow run that holds the lock. If the lock is free, this is normally the run that started the
+   * rollout.
+   */
   readonly runUrl: string | null;
-  /** A sentence that explains what `command: sweep` did with the rollout, or why it did nothing. */
+  /**
+   * A sentence that explains what `command: sweep` did with the rollout, or why it did nothing. With `command: status`,
+   * it is set only if the state cannot be read.
+   */
   readonly note: string | null;
-  /** True if `command: sweep` could not recover the orphaned rollout. */
+  /** True if the state cannot be read, or if `command: sweep` could not recover the rollout or found it halted. */
   readonly failed: boolean;
 }
 
@@ -104,7 +115,10 @@ export interface PlanDetails {
   readonly findings: readonly Finding[];
   /** The shortest time that a successful rollout takes. */
   readonly durationMs: number;
-  /** Every object that the rollout would write, with the action and the affected fields. */
+  /**
+   * The objects that the rollout would write, with the action and the affected fields. The other objects of a `helm`,
+   * `apply` or `followers` release are in `plan.target.application` instead.
+   */
   readonly touches: readonly {
     readonly object: string;
     readonly action: 'create' | 'patch' | 'update' | 'delete';
@@ -118,7 +132,7 @@ export interface PlanDetails {
   readonly peak: PeakResources | null;
   /**
    * The forecast of false alarms and detectable regressions, from stable's metrics before the rollout. It is null if no
-   * metric uses the sequential test.
+   * metric uses the sequential test, with `route: selector`, and under Flagger or Argo Rollouts.
    */
   readonly foresight: Forecast | null;
 }

@@ -1,8 +1,8 @@
 import { PLACEHOLDERS, type Placeholder } from './spec.ts';
 
 /**
- * One occurrence of `{{name}}` in a query. `from` and `to` are the offsets of its outer braces. `name` may be an
- * unknown placeholder.
+ * One occurrence of `{{name}}` in a query. `from` is the offset of its first brace, and `to` the offset after its last.
+ * `name` may be an unknown placeholder.
  */
 export interface PlaceholderUse {
   readonly name: string;

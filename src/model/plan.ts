@@ -73,7 +73,10 @@ const pinnedFieldSchema = z.object({
   path: textSchema,
   /** The field's value before the rollout, or null if the field was absent. */
   was: fieldValueSchema,
-  /** The fixed value of the autoscaler field during the rollout. Null means that the field is absent. */
+  /**
+   * The value at which the rollout holds the autoscaler field. For `minReplicas`, it is raised if the load grows. Null
+   * means that the field is absent.
+   */
   held: fieldValueSchema,
   /**
    * Lower values that the rollout gave this autoscaler field before the load grew. They are not treated as an outside
@@ -173,22 +176,25 @@ export type RevisionStrategy = Infer<typeof revisionStrategySchema>;
 
 const targetFieldsSchema = z.object({
   /**
-   * The id of the rollout. It is written to an annotation on each object, and the rollback patch applies only while
-   * that annotation matches.
+   * The id of the rollout. It is written to the objects that the rollout locks, as a label on a Deployment and as an
+   * annotation on other kinds. The rollback patch applies only while that value matches.
    */
   rolloutId: z.string().regex(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/),
   namespace: objectNameSchema,
   /** The name of stable's workload. */
   deployment: objectNameSchema,
-  /** The name of the canary's workload. */
+  /** The name of the canary's workload. For Knative, it is the predicted name of the new revision. */
   canaryDeployment: objectNameSchema,
-  /** The name of stable's Service, or null for a workload without one, such as a queue worker. */
+  /** The name of stable's Service. It is null for a workload without one, such as a queue worker, and for Knative. */
   service: objectNameSchema.nullable(),
   /** The name of the canary's Service. It is null if none is needed, as with `route: replicas` or a queue worker. */
   canaryService: objectNameSchema.nullable(),
   /** The name of the router adapter. */
   router: textSchema,
-  /** The user's route objects that the router patches. With `route: replicas` there are none. */
+  /**
+   * The user's route objects that the router patches. With `route: replicas` there are none. With `route: selector`,
+   * this is stable's Service.
+   */
   routes: z.array(buildObjectRefSchema(textSchema)).max(100),
   /** The objects that the router creates in the rollout's namespace and deletes afterwards. Unset if there are none. */
   made: z.array(buildObjectRefSchema(textSchema)).max(100).exactOptional(),
@@ -201,21 +207,28 @@ const targetFieldsSchema = z.object({
   mirrors: flagSchema,
   /** The cookie that keeps each client on one version. If unset, each request is routed independently. */
   sticky: stickyCookieSchema.exactOptional(),
-  /** The labels of the canary's pods that differ from stable's, with the canary's values. */
+  /**
+   * The labels of the canary's pods that differ from stable's, with the canary's values. With `route: replicas`, it
+   * also holds the tracking labels that the shared Service selects on, with stable's values.
+   */
   relabel: stringMapSchema,
   /**
-   * A label selector that matches the pods of both versions. It is set only if the canary's pods have a label that
-   * stable's pods lack. Otherwise both versions have all the labels in `relabel`, and are told apart by their values.
+   * A label selector that matches the pods of both versions, or '' if all pods in the namespace must be listed. It is
+   * set only if the rollout gives the canary's pods a label that stable's pods lack. Otherwise they are told apart by
+   * the values of the labels in `relabel`. For a user's canary Deployment, see `pair.arms`.
    */
   arms: textSchema.exactOptional(),
   /** The new image of each container that is released. */
   images: z.array(containerImageSchema).max(100),
   /**
    * The complete pod template of the new version, as stable will get it. If null, stable keeps its own template and
-   * only the images change.
+   * only the images change. If `application` is set, the saved state holds digests in place of the `env` values.
    */
   template: jsonSchema,
-  /** The hash of the manifest that `template` comes from. Unset if it does not come from a manifest. */
+  /**
+   * The hash of the manifest that `template` comes from. Unset if it does not come from a manifest, and with `command:
+   * rollback`.
+   */
   manifest: z.string().max(100).exactOptional(),
   /**
    * Copies of the user's objects, such as NetworkPolicies, for the canary's pods. They are created before the pods and
@@ -223,13 +236,13 @@ const targetFieldsSchema = z.object({
    */
   companions: z.array(copiedResourceSchema).max(100),
   /**
-   * Stable's autoscaler, whose scaling is restricted during the rollout. Null if the rollout does not restrict an
-   * autoscaler.
+   * Stable's autoscaler, whose scaling is restricted during the rollout. Null while the rollout does not restrict an
+   * autoscaler. It is set later if the rollout raises `minReplicas` of `hpa`.
    */
   autoscaler: autoscalerSchema.nullable(),
   /**
-   * Stable's HorizontalPodAutoscaler, if the rollout can leave its `minReplicas` unchanged at the start. If the load
-   * grows, the rollout raises `minReplicas` later.
+   * Stable's HorizontalPodAutoscaler and its original `minReplicas`, if the rollout can leave that unchanged at the
+   * start. If the load grows, the rollout raises it later. Unset if the canary gets no copy of the autoscaler.
    */
   hpa: z
     .object({ ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler'])), minimum: countSchema.nullable() })
@@ -273,8 +286,8 @@ type WorkloadKindFields =
   | { readonly pair: null; readonly succeeds: RevisionStrategy };
 
 /**
- * The names and labels of all objects that a rollout touches. They are computed once, before the first write, and saved
- * in the state.
+ * The names and labels of all objects that a rollout touches. They are computed before the first write, and saved in
+ * the state. `autoscaler` changes later if the load grows.
  */
 export type Target = CommonTargetFields & WorkloadKindFields;
 
@@ -292,7 +305,10 @@ const plannedStepSchema = z.object({
   weight: basisPointsSchema,
   /** How long the weight is held and analysed, excluding waits. */
   intervalMs: durationSchema,
-  /** The number of canary pods during this step. */
+  /**
+   * The number of canary pods planned for this step. Unless `isFixedSize` is set, the canary can get more if stable has
+   * been scaled up.
+   */
   canaryReplicas: countSchema,
   /** True if `canaryReplicas` stays the same when stable is scaled up. */
   isFixedSize: flagSchema,
@@ -315,7 +331,7 @@ const runSchema = z.object({
   repository: textSchema.nullable(),
   /** The login of the user who started the rollout. */
   actor: textSchema.nullable(),
-  /** The only pull request whose comments may send commands to the rollout. */
+  /** The only pull request whose comments may send commands to the rollout. If null, no comment may. */
   pullRequest: countSchema.nullable(),
   /**
    * The cluster's name, saved so that every run uses the same name in its reports. Unset if the cluster has no name.
@@ -348,11 +364,19 @@ export type RunInfo = Infer<typeof runSchema>;
 const timingsSchema = z.object({
   /** The time limit for the whole rollout, excluding the time that it is paused between jobs. */
   timeoutMs: durationSchema,
-  /** The time limit for pods to become ready. */
+  /**
+   * The time limit for pods to become ready. For stable's rolling update, it is multiplied by stable's replica count.
+   * It also limits other waits, such as the canary's removal.
+   */
   readyMs: durationSchema,
-  /** How long the canary is left to drain if no metric confirms the drain sooner. */
+  /**
+   * How long the canary is left to drain if no metric confirms the drain sooner. `settleMs` applies if it is longer.
+   */
   drainMs: durationSchema,
-  /** How long a metric may lack data before the rollout fails. */
+  /**
+   * How long a metric may lack data before the rollout fails. A metric that is set to fail without data uses
+   * `minWindowMs` instead. This is also the total time for which suspect metrics may hold the weight.
+   */
   noDataMs: durationSchema,
   /** The time limit for the router to confirm a new weight. */
   verifyMs: durationSchema,
@@ -368,14 +392,18 @@ const timingsSchema = z.object({
    * from a faster source.
    */
   counterMs: pollIntervalSchema,
-  /** The time between two queries of the metrics that count requests. */
+  /**
+   * The planned time between two queries of the metrics that count requests. It is capped at 5s when used, and queries
+   * can be more frequent after a weight change. A provider that reports in time buckets has its own schedule.
+   */
   sampleMs: pollIntervalSchema,
   /**
-   * The minimum window of a metrics query, which is four scrape intervals. This window is used outside of steps. During
-   * a step, the window grows with the time at the current weight, up to the step's interval if that is longer.
+   * Four scrape intervals, which is the window of a metrics query before the first step. Despite the name, a window can
+   * be shorter. During a step, it grows with the time at the current weight, up to this value or the step's interval,
+   * whichever is longer.
    */
   minWindowMs: durationSchema,
-  /** How long each step is analysed when traffic shifts back to the updated stable. */
+  /** The minimum time that each step is analysed when traffic shifts back to the updated stable. */
   returnMs: durationSchema,
   /**
    * The time between two polls of the cluster during a step. It is chosen so that polling stays within the action's
@@ -387,7 +415,7 @@ export type Timings = Infer<typeof timingsSchema>;
 
 const ratioSchema = z.number().min(0).max(1);
 const historySchema = z.object({
-  /** The length of the period before the rollout for which stable's metrics were read. */
+  /** The time span that stable's samples from before the rollout cover. */
   ms: durationSchema,
   requestsPerSecond: countSchema,
   failureRatio: ratioSchema,
@@ -408,12 +436,19 @@ const calibrationSchema = z.object({
   tolerance: z.number().min(1).max(1e6),
   /**
    * For a latency metric, the histogram bucket boundaries at which slow requests are counted. They are in ascending
-   * order, except that an SLO's boundary comes first. The list is empty for an error metric.
+   * order, except that the user's `bound` comes first. The list is empty for an error metric, and for a latency metric
+   * that cannot be analysed.
    */
   bounds: z.array(z.number().finite()).max(50),
-  /** This metric's weighting in the combined statistical evidence of all metrics that can fail the rollout. */
+  /**
+   * This metric's weighting in the combined statistical evidence of all metrics that can fail the rollout. It is 1 for
+   * a dry-run metric, which is scored on its own.
+   */
   part: ratioSchema,
-  /** Stable's request rate and error rate before the rollout, or null if there was no history. */
+  /**
+   * Stable's request rate and error rate before the rollout, or null if there was no history. For a latency metric,
+   * `failureRatio` is the share of requests slower than its first bound.
+   */
   history: historySchema.nullable(),
 });
 export type Calibration = Infer<typeof calibrationSchema>;
@@ -477,7 +512,7 @@ export const planSchema = z.object({
   steps: z.array(plannedStepSchema).min(1).max(1000),
   /** The metrics to analyse, with presets expanded. */
   metrics: z.array(metricSpecSchema).max(1000),
-  /** Stable's images before the rollout. */
+  /** Stable's images before the rollout, for the released containers only. */
   fromImages: z.array(containerImageSchema).max(100),
   /** Stable's replica count at the start. Stable never runs fewer pods while a rollback is possible. */
   stableReplicas: countSchema,
@@ -486,7 +521,10 @@ export const planSchema = z.object({
    * client changed stable.
    */
   stableTemplate: textSchema,
-  /** The uid of every existing object that the rollout writes, keyed by the object's reference. */
+  /**
+   * The uids of the existing objects that the rollout locks, such as stable and the routes, keyed by the object's
+   * reference. They are saved, but nothing reads them.
+   */
   uids: z.record(z.string().max(1024), textSchema),
   /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
   original: jsonSchema,
@@ -501,11 +539,12 @@ export const planSchema = z.object({
   promoteAt: promoteAtSchema,
   /**
    * The metrics that the action scrapes directly from the pods by default, in addition to querying the metrics
-   * provider. Unset if the user set the `scrape` input, or if no metric counts requests.
+   * provider. Unset if the user set the `scrape` input, or if no metric counts requests in Prometheus.
    */
   ahead: directScrapeSchema.exactOptional(),
   /**
-   * The objects that send traffic to stable's pods without passing through the route, such as `Ingress shop/checkout`.
+   * Up to 20 objects that send traffic to stable's pods without passing through the route, such as `Ingress
+   * shop/checkout`.
    */
   beside: z.array(textSchema).max(100),
   /** The smoke tests that the canary must pass before it gets users, and at each weight. Unset if there are none. */
@@ -513,13 +552,16 @@ export const planSchema = z.object({
   /** The requests that the action generates for both versions. Unset if `load` is not configured. */
   load: plannedLoadSchema.exactOptional(),
   /**
-   * The workflow and Job checks that must pass before the canary gets users. Most of them run again at each weight.
-   * Unset if there are none.
+   * The workflow and Job checks that must pass before the canary gets users. Those with `at: weights` run again at each
+   * weight. Unset if there are none.
    */
   workflows: z.array(plannedWorkflowSchema).max(100).exactOptional(),
 });
 
-/** Everything that a rollout will do, as plain data that can be printed, compared, dry-run and saved. */
+/**
+ * Everything that a rollout will do, as plain data that can be printed, compared, dry-run and saved. Under Flagger or
+ * Argo Rollouts, many fields are placeholders. See `buildControllerPlan`.
+ */
 export interface Plan extends Infer<typeof planSchema> {
   /**
    * The controller (Flagger or Argo Rollouts) that runs the release. Unset if this action runs it. This field is not
@@ -527,8 +569,8 @@ export interface Plan extends Infer<typeof planSchema> {
    */
   readonly engine?: PlannedController;
   /**
-   * True if the Helm chart contains the route or the autoscaler. It duplicates `application.helm.ownsRoute`, because
-   * pre-flight checks need it before `application` is set.
+   * True if the Helm chart contains the route or the autoscaler. Pre-flight checks need it before `application` is set.
+   * It is then removed, and `application.helm.ownsRoute` takes its place.
    */
   readonly yieldsToHelm?: true;
 }
