@@ -226,8 +226,8 @@ interface PodEffects {
 }
 
 /**
- * Estimates how much the pods' failure ratios differ over the whole history. Returns null unless they differ
- * significantly more than bursts explain.
+ * Estimates how much the pods' failure ratios differ over the whole history. Returns null unless the difference is
+ * statistically significant, after allowing for failures that come in bursts (`phi`).
  */
 const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number): PodEffects | null => {
   const sums = new Map<string, { failures: number; expected: number }>();

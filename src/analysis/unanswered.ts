@@ -9,9 +9,8 @@ import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
 /** An idle canary is only suspicious once it should have served at least this many requests. */
 const MIN_EXPECTED_REQUESTS = 20;
 /**
- * The canary must be without user requests for this share of the step's interval before that is reported. A router may
- * need time to apply a confirmed weight, and clients to open new connections. The limit scales with the interval,
- * because setups with such delays use a long one.
+ * A canary without user requests is reported after this share of the step's interval, or after `noDataMs` if that is
+ * shorter. The wait gives a router time to apply a confirmed weight, and clients time to open new connections.
  */
 const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
 

@@ -11,7 +11,7 @@ import type { RunOutcome } from '../model/outcome.ts';
 import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejectedRunOutcome } from '../model/rejection.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
 import { listMetricsProviderNotices, listMetricsProviderPermissions } from '../providers/index.ts';
-import { listEndpointMetricPermissions } from '../providers/web/index.ts';
+import { listWebAndExternalMetricPermissions } from '../providers/web/index.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { systemClock } from '../system/clock.ts';
 import {
@@ -100,7 +100,7 @@ const authoriseAndRunRelease = async (
     spec,
     sourcePermissions: [
       ...listMetricsProviderPermissions(spec.sources),
-      ...listEndpointMetricPermissions(spec, namespace),
+      ...listWebAndExternalMetricPermissions(spec, namespace),
     ],
     sourceNotices: listMetricsProviderNotices(spec.sources, namespace),
   });

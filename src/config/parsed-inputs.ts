@@ -26,7 +26,7 @@ import { type AdapterCatalog, readRouteInputEntries } from './release/routes.ts'
 import { readRolloutSteps, resolveSelectorSwitchFallback } from './release/steps.ts';
 import { readWatchdogSpec } from './release/watchdog.ts';
 import { withDefaultRule } from './text/reporter.ts';
-import { listVendorQueryWarnings, withProviderRequestCount, withTargetGroupLookup } from './vendors/queries.ts';
+import { listVendorQueryWarnings, withTargetGroupLookup, withVendorApiCallCount } from './vendors/queries.ts';
 import { readVendorConfig } from './vendors/vendor.ts';
 
 /**
@@ -151,7 +151,7 @@ const readMetricsAndProvider = (
     );
   for (const warning of listVendorQueryWarnings(metrics ?? [], provider.kind)) reader.warn(...warning);
   return {
-    metrics: metrics && withProviderRequestCount(metrics, provider),
+    metrics: metrics && withVendorApiCallCount(metrics, provider),
     store: provider.spec && withTargetGroupLookup(provider.spec, metrics ?? []),
   };
 };

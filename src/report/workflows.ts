@@ -41,7 +41,7 @@ const CHECK_STATE_LABELS: Readonly<Record<RequestedCheck['state'], string>> = {
 };
 
 /** A check's URL only becomes a link if it points to a workflow run, because the saved state is untrusted. */
-const buildCheckRunLink = ({ run }: RequestedCheck): InlineText =>
+const buildLinkToCheckWorkflowRun = ({ run }: RequestedCheck): InlineText =>
   run === null ? EMPTY_INLINE_TEXT : (buildWorkflowRunLink(run.url) ?? EMPTY_INLINE_TEXT);
 
 /**
@@ -52,7 +52,7 @@ export const describeRunningChecks = ({ workflows = [], phase }: Rollout): reado
   workflows
     .filter(({ endedAt }) => endedAt === null && ['preparing', 'progressing'].includes(phase))
     .map((check) => {
-      const run = check.run === null ? EMPTY_INLINE_TEXT : inlineText` (${buildCheckRunLink(check)})`;
+      const run = check.run === null ? EMPTY_INLINE_TEXT : inlineText` (${buildLinkToCheckWorkflowRun(check)})`;
       const reasonText = check.why === null ? EMPTY_INLINE_TEXT : inlineText`: ${messageToInlineText(check.why)}`;
       return inlineTextToMarkdown(
         inlineText`The ${describeCheckKind(check)} ${inlineCode(check.file)} is testing the canary${run}${reasonText}.`,
@@ -69,7 +69,9 @@ export const buildCheckWorkflowsSection = (rollout: Rollout): ReportSection | nu
     CHECK_STATE_LABELS[check.state],
     check.endedAt === null ? '' : formatDuration(check.endedAt - check.askedAt),
     inlineTextToMarkdown(
-      isJobCheck(check) ? inlineText`${inlineCode(getCheckJobName(rollout, check))}` : buildCheckRunLink(check),
+      isJobCheck(check)
+        ? inlineText`${inlineCode(getCheckJobName(rollout, check))}`
+        : buildLinkToCheckWorkflowRun(check),
     ),
   ]);
   const [title, column] = workflows.some(isJobCheck) ? ['Checks', 'Check'] : ['Workflows', 'Workflow'];

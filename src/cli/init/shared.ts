@@ -13,7 +13,7 @@ import type { RunOutcome } from '../../model/outcome.ts';
 import { buildKubeconfigRejection, buildRejectionFromFindings } from '../../model/rejection.ts';
 import type { Spec } from '../../model/spec.ts';
 import { listMetricsProviderPermissions } from '../../providers/index.ts';
-import { listEndpointMetricPermissions } from '../../providers/web/index.ts';
+import { listWebAndExternalMetricPermissions } from '../../providers/web/index.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { systemClock } from '../../system/clock.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
@@ -70,7 +70,7 @@ export const buildCliPreflightInput = async (
     run: toSavedWorkflowRunInfo(run.context),
     sourcePermissions: [
       ...listMetricsProviderPermissions(spec.sources),
-      ...listEndpointMetricPermissions(spec, namespace),
+      ...listWebAndExternalMetricPermissions(spec, namespace),
     ],
     sourceNotices: [],
     now: systemClock.now(),

@@ -129,7 +129,7 @@ export const listVendorQueryWarnings = (
 
 /**
  * Marks a metric as read from the `store` provider. The number of API requests depends on the other metrics, and is
- * added by `withProviderRequestCount`.
+ * added by `withVendorApiCallCount`.
  */
 export const toVendorMetric = (
   metric: ConfiguredMetric,
@@ -149,7 +149,7 @@ export const toVendorMetric = (
  * Adds to each vendor metric the number of API requests that one poll of all metrics needs. Each query counts twice,
  * for canary and stable.
  */
-export const withProviderRequestCount = (
+export const withVendorApiCallCount = (
   metrics: readonly ConfiguredMetric[],
   { kind }: ParsedVendorConfig,
 ): readonly ConfiguredMetric[] => {

@@ -86,7 +86,7 @@ export const withWebAndExternalMetrics = (
  * Lists the RBAC permissions that web and external metrics need. If a metric or Service name contains a placeholder, it
  * is not known yet, so the permission covers every name.
  */
-export const listEndpointMetricPermissions = (
+export const listWebAndExternalMetricPermissions = (
   { metrics, sources }: Pick<Spec, 'metrics' | 'sources'>,
   namespace: string,
 ): readonly Permission[] => {

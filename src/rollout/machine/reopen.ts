@@ -114,8 +114,8 @@ const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, 
   // Stable's readiness is checked again before it gets more traffic.
   if (rollout.committedAt !== null && hasStageFlag(rollout.stage, 'isTrafficReturn'))
     return enterStageByName(rollout, 'stable-ready', now);
-  // If no metric failed, the return of traffic to the updated stable was stopped only by a cancellation or a rejected
-  // write, and can be tried again.
+  // The return of traffic to the updated stable is tried again unless a metric failed. Other causes, such as a
+  // cancellation, a timeout or a rejected write, say nothing about the new version.
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary') && rollout.reason !== null && rollout.reason.metric === null)
     return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
   // A run that died during the `commit` stage may already have begun the promotion, which rules out an automatic

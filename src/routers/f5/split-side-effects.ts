@@ -14,8 +14,8 @@ import {
 
 /**
  * A VirtualServer route whose single `action` the rollout rewrites as `splits`. The controller then generates two NGINX
- * locations. The one for the path only jumps to the one for the split, which has all settings. A route with `matches`
- * or `splits` is already generated that way.
+ * locations. The path's location redirects internally to the split's location, which has all the settings. A route with
+ * `matches` or `splits` is already generated that way.
  *
  * Tested with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * internal/configs/virtualserver.go (generateDefaultSplitsConfig), version2/nginx.virtualserver.tmpl

@@ -73,7 +73,7 @@ const wasHelmStartedSincePlan = (stable: KubeObject | null, helmPlan: HelmPlan):
 
 /**
  * Waits for a Helm process that an earlier run of this rollout started. In the result, `ownRevision` is the Helm
- * revision that this process created, or null if there is none.
+ * revision that the earlier run created, or null if there is none.
  */
 const waitForEarlierHelmRun = async (
   context: TaskContext,

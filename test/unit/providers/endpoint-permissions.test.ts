@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
-import { listEndpointMetricPermissions } from '../../../src/providers/web/index.ts';
+import { listWebAndExternalMetricPermissions } from '../../../src/providers/web/index.ts';
 import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from '../config/fixtures.ts';
 
 test.each([
@@ -16,6 +16,9 @@ test.each([
   if (result.kind !== 'release') throw new Error(JSON.stringify(result));
 
   expect(
-    listEndpointMetricPermissions(result.spec, 'shop').map((permission) => [permission.resource, permission.name]),
+    listWebAndExternalMetricPermissions(result.spec, 'shop').map((permission) => [
+      permission.resource,
+      permission.name,
+    ]),
   ).toEqual([['services/proxy', name]]);
 });

@@ -37,7 +37,7 @@ const buildOperationsPointingRulesAtService = (
     .filter((rule) => rule.service !== null && (isDeferred || rule.service !== service))
     .flatMap((rule) => [...rule.identity, ...rule.pointAtService(service)]);
 
-const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
+const doesPreviewRoutePointAtService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
 
 /**
@@ -107,7 +107,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       const traffic = router.readTraffic(cache, target, original);
       const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!traffic.ok || previewService === null) return traffic;
-      const isOpen = readRoutes(cache, target).every((route) => doesPreviewTargetService(route, previewService));
+      const isOpen = readRoutes(cache, target).every((route) => doesPreviewRoutePointAtService(route, previewService));
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
@@ -160,7 +160,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     verify: (cache, target, desiredTraffic, original) => {
       const previewService = findServiceForHeaderOrCookieRoute(target);
       const pendingRoute = readRoutes(cache, target).find(
-        (route) => previewService !== null && !doesPreviewTargetService(route, previewService),
+        (route) => previewService !== null && !doesPreviewRoutePointAtService(route, previewService),
       );
       if (desiredTraffic.cohort !== null && pendingRoute !== undefined)
         return {

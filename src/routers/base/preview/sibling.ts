@@ -86,7 +86,7 @@ const listRoutesWithPreviewRoutes = (
   return pairs;
 };
 
-const doesPreviewTargetService = ({ adapter, copy }: PreviewPair, service: string): boolean => {
+const doesPreviewRoutePointAtService = ({ adapter, copy }: PreviewPair, service: string): boolean => {
   const names = copy === null ? [] : adapter.listServiceFields(copy);
   return names.length > 0 && names.every(([, name]) => name === service);
 };
@@ -137,7 +137,7 @@ const planPreviewRoute = (
   const { adapter, ref, userRoute, copyRef, copy } = pair;
   if (copy !== null) {
     if (!hasPreviewCondition(pair)) return problem(`${formatObjectRef(copyRef)} lost its match condition`);
-    if (doesPreviewTargetService(pair, to)) return ok([]);
+    if (doesPreviewRoutePointAtService(pair, to)) return ok([]);
     const conditionTests = buildConditionAnnotationTests(pair, copy.metadata.annotations);
     return ok([buildPatchPointingPreviewAtService(pair, copy, to, guard.holder, conditionTests)]);
   }
@@ -166,7 +166,7 @@ const planPreviewRoute = (
 
 const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | null => {
   const { adapter, copyRef, copy } = pair;
-  if (copy === null || !doesPreviewTargetService(pair, service))
+  if (copy === null || !doesPreviewRoutePointAtService(pair, service))
     return { kind: 'pending', waitingFor: `${formatObjectRef(copyRef)} to route to Service ${service}` };
   return adapter.readStatus?.({ ref: copyRef, object: copy }) ?? null;
 };
@@ -228,7 +228,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     const requests: WriteRequest[] = [];
     for (const pair of listPairs(cache, target)) {
       if (pair.copy === null || !isCreatedByRollout(pair.copy, guard)) continue;
-      if (isDeferred || !doesPreviewTargetService(pair, service))
+      if (isDeferred || !doesPreviewRoutePointAtService(pair, service))
         requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.wayBack));
     }
     return requests;
@@ -260,7 +260,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = listPairs(cache, target).every(
-        (pair) => doesPreviewTargetService(pair, previewService) && hasPreviewCondition(pair),
+        (pair) => doesPreviewRoutePointAtService(pair, previewService) && hasPreviewCondition(pair),
       );
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
@@ -276,7 +276,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       if (desiredTraffic.cohort === null) {
         const disableRequests: WriteRequest[] = [];
         for (const pair of listPairs(cache, target)) {
-          if (pair.copy !== null && !doesPreviewTargetService(pair, service))
+          if (pair.copy !== null && !doesPreviewRoutePointAtService(pair, service))
             disableRequests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.holder));
         }
         return ok([...disableRequests, ...weightRequests.value]);
