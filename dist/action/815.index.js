@@ -80,12 +80,12 @@ const parseDurationOrSeconds = (text) => {
 const readFieldDuration = (field, ...path) => parseDurationOrSeconds(readFieldText(field, ...path));
 const formatSourceFieldPath = ({ path }) => path.reduce(words/* appendKeyPath */.nO, '');
 /** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
-const formatSourceTitle = ({ type, namespace, name }) => `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
+const formatSourceKindAndName = ({ type, namespace, name }) => `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
 /**
  * Formats a field's position, such as `k8s/canary.yaml:14`. An object from the cluster has no line numbers, so its kind
  * and name are used.
  */
-const formatFieldLocation = ({ source, path }) => source.file === null ? formatSourceTitle(source) : `${source.file}:${source.findLine(path) ?? 1}`;
+const formatFieldLocation = ({ source, path }) => source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
 
 // EXTERNAL MODULE: ./lib/kube/manifests/lists.js
 var lists = __webpack_require__(54397);
@@ -142,8 +142,8 @@ const CONVERTIBLE_SOURCE_PATTERN = /\bkind["']?\s*:\s*["']?(?:Canary|MetricTempl
 /** Deployments and HelmReleases are read too, because they provide the image and the Flagger controller's settings. */
 const SUPPORTING_KIND_PATTERN = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 /**
- * Matches a CustomResourceDefinition, so that `migrate` can skip it. The CRDs of Flagger and Argo Rollouts are long,
- * and mention the kinds that `migrate` searches for, so they would otherwise be parsed needlessly.
+ * Matches a CustomResourceDefinition, so that `migrate` does not parse it. The CRDs of Flagger and Argo Rollouts are
+ * long, and mention the kinds that `migrate` searches for.
  */
 const CRD_PATTERN = /^kind: *CustomResourceDefinition/m;
 /**
@@ -153,7 +153,7 @@ const CRD_PATTERN = /^kind: *CustomResourceDefinition/m;
 const HELM_TEMPLATE_PATTERN = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
 const WORKFLOW_KEY_PATTERN = /^["']?(?:jobs|runs)["']?\s*:/m;
 const RENDER_TEMPLATE_ADVICE = 'This is a template. Render it first, for example with `helm template`, and pass the output in `from`';
-const isRelevantDocument = (text) => CONVERTIBLE_SOURCE_PATTERN.test(text) || SUPPORTING_KIND_PATTERN.test(text);
+const mayContainMigrationSource = (text) => CONVERTIBLE_SOURCE_PATTERN.test(text) || SUPPORTING_KIND_PATTERN.test(text);
 const createSourceObject = (content, file = null, findLine = () => null) => {
     const { apiVersion, kind, metadata, jobs, runs } = (0,shape/* asRecord */.qY)(content);
     const { name, generateName, namespace } = (0,shape/* asRecord */.qY)(metadata);
@@ -185,14 +185,16 @@ const parseWorkflowDocument = (file, text) => {
         return (0,units.ok)({ content: null, findLine: () => 1 });
     return (0,units.ok)({ content: (0,text_tree/* toPlainData */.C6)(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
 };
-/** Manifests are parsed as kubectl parses them, because the controller acts on the values that kubectl sent. */
+/**
+ * Manifests are parsed as kubectl parses them, because Flagger and Argo Rollouts act on the values that kubectl sent.
+ */
 const parseManifestDocument = (source) => {
-    const document = (0,manifests_read/* readSingleDocument */.uI)({ ...source, line: 1 });
+    const document = (0,manifests_read/* readSingleManifestDocument */.Hh)({ ...source, line: 1 });
     if (!document.ok)
         return (0,units/* problem */.CC)({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
     return (0,units.ok)({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
 };
-const readDocumentSources = (file, source) => {
+const parseMigrationSourcesFromYamlDocument = (file, source) => {
     const { text } = source;
     const lineOffset = source.line - 1;
     const uncommentedText = text.replace(/^[ \t]*#.*$/gm, '');
@@ -200,7 +202,7 @@ const readDocumentSources = (file, source) => {
         sources: [],
         skipped: CONVERTIBLE_SOURCE_PATTERN.test(uncommentedText) ? [{ place: `${file}:${lineOffset + line}`, why }] : [],
     });
-    if (!isRelevantDocument(uncommentedText) || CRD_PATTERN.test(uncommentedText))
+    if (!mayContainMigrationSource(uncommentedText) || CRD_PATTERN.test(uncommentedText))
         return { sources: [], skipped: [] };
     if (HELM_TEMPLATE_PATTERN.test(uncommentedText))
         return skip(uncommentedText.slice(0, uncommentedText.search(HELM_TEMPLATE_PATTERN)).split('\n').length, RENDER_TEMPLATE_ADVICE);
@@ -220,7 +222,7 @@ const mergeSourceReadResults = (results) => ({
     skipped: results.flatMap(({ skipped }) => skipped),
 });
 /** Parses each YAML document separately, so that an error in an unrelated document does not hide the others. */
-const readSourcesFromFile = ({ path, text }) => mergeSourceReadResults((0,split/* splitManifestDocuments */.s)(text).map((document) => readDocumentSources(path, document)));
+const readSourcesFromFile = ({ path, text }) => mergeSourceReadResults((0,split/* splitManifestDocuments */.s)(text).map((document) => parseMigrationSourcesFromYamlDocument(path, document)));
 const isSourceOfKind = (source, ...kinds) => kinds.some((kind) => source.type === formatKindWithGroup(kind));
 const countSharedPathSegments = ({ file: firstFile }, { file: secondFile }) => {
     const firstSegments = (firstFile ?? '').split('/');
@@ -230,8 +232,8 @@ const countSharedPathSegments = ({ file: firstFile }, { file: secondFile }) => {
 };
 /**
  * Finds the object that `referrer` refers to by kind and name. Several may match, because files often omit the
- * namespace and repeat a name for each environment. An object that states the right namespace is preferred, and then
- * the one whose folder is nearest to the referrer's.
+ * namespace and repeat a name for each environment. An explicit namespace match wins, and then the file nearest to the
+ * referrer's.
  */
 const findReferencedSource = (sources, referrer, kind, name, namespace = referrer.namespace) => {
     const scoreNamespaceMatch = (candidate) => Number(namespace !== null && candidate.namespace === namespace);
@@ -258,20 +260,20 @@ const formatKubectlPrefix = ({ namespace }) => `kubectl -n ${quoteForPosixShell(
  */
 const formatKubectlCommand = (verb, object, ...rest) => [formatKubectlPrefix(object), verb, quoteForPosixShell(`${object.type.toLowerCase()}/${object.name}`), ...rest].join(' ');
 /** Builds a command substitution that reads these fields from the object when the script runs. */
-const formatLiveValueLookup = (object, ...paths) => `$(${formatKubectlCommand('get', object, '-o', `jsonpath='${paths.map((path) => `{.${path}}`).join(' ')}'`)})`;
+const formatKubectlGetSubstitution = (object, ...paths) => `$(${formatKubectlCommand('get', object, '-o', `jsonpath='${paths.map((path) => `{.${path}}`).join(' ')}'`)})`;
 const formatKubectlPatch = (object, body) => formatKubectlCommand('patch', object, `--type=${Array.isArray(body) ? 'json' : 'merge'}`, '-p', quoteForPosixShell(JSON.stringify(body)));
 /**
  * Builds a `kubectl patch` command whose merge patch is in double quotes, so that the shell expands its variables.
- * `json` must not contain text from the cluster, because the shell would expand that too and could run it as a command.
+ * `json` must not contain text from the cluster, because the shell could run that text as a command.
  */
 const formatPatchWithShellVariables = (object, json) => formatKubectlCommand('patch', object, '--type=merge', '-p', `"${json.replaceAll('"', String.raw `\"`)}"`);
 /**
  * Builds a command that fails if these fields have changed since they were read. The UID is compared too, which detects
  * a different cluster.
  */
-const buildUnchangedGuardCommand = (source, ...paths) => {
+const buildAssertObjectUnchangedCommand = (source, ...paths) => {
     const allPaths = ['metadata.uid', ...paths];
-    return `test "${formatLiveValueLookup(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => readFieldText(getRootField(source), ...path.split('.'))).join(' '))}`;
+    return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => readFieldText(getRootField(source), ...path.split('.'))).join(' '))}`;
 };
 const GUARD_STEP_DESCRIPTION = 'Stop if this is a different cluster, or if anything changed since the script was generated.';
 /** The script waits 30s for proxies to update, which is the default of the `drain` input. */
@@ -287,8 +289,8 @@ const findWorkloadAutoscalers = (workload, sources) => sources.filter((source) =
     readFieldText(getRootField(source), 'metadata', 'ownerReferences', 0, 'kind') !== objects/* SCALED_OBJECT */.zQ.kind);
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 /**
- * Builds the command that pins an autoscaler to `$replicas` during the cutover. The new pods are idle until they get
- * traffic, so the autoscaler would otherwise scale them down just before the traffic arrives.
+ * Builds the command that pins an autoscaler to `$replicas` while traffic moves to the Deployment. The new pods are
+ * idle at first, so the autoscaler would otherwise scale them down just before the traffic arrives.
  */
 const buildPinAutoscalerCommand = (autoscaler) => {
     if (isSourceOfKind(autoscaler, objects/* SCALED_OBJECT */.zQ))
@@ -305,7 +307,10 @@ const buildRestoreAutoscalerCommands = (autoscaler, rangeSource = autoscaler) =>
         commands.push(formatKubectlCommand('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`));
     return commands;
 };
-/** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
+/**
+ * Builds the notes that ask the user to suspend GitOps syncing during the migration. A GitOps tool would otherwise
+ * recreate the deleted Flagger Canary or Argo Rollout.
+ */
 const buildSuspendSyncNotes = (sources) => {
     // Each GitOps tool gets one message, which names the first object that the tool manages. The objects are visited in
     // reverse, so that the first overwrites the others.
@@ -313,7 +318,7 @@ const buildSuspendSyncNotes = (sources) => {
     for (const source of sources.toReversed()) {
         const owner = (0,objects_owner/* findManagingTool */._0)(source.content, []);
         if (owner !== null)
-            titlesByOwner.set((0,objects_owner/* describeManagingTool */.y1)(owner), formatSourceTitle(source));
+            titlesByOwner.set((0,objects_owner/* describeManagingTool */.y1)(owner), formatSourceKindAndName(source));
     }
     return [...titlesByOwner].map(([owner, title]) => `\`${title}\` is managed by ${owner}. Suspend syncing until your manifests match the cluster after the cutover.`);
 };
@@ -348,21 +353,27 @@ const toMarkdownProse = (message) => (0,inline/* inlineTextToMarkdown */.tL)((0,
 const formatBulletList = (lines) => lines.map((line) => `- ${toMarkdownProse(line)}`).join('\n');
 const formatMarkdownTable = (rows) => (0,markdown_table/* markdownTable */.Q)(rows, { alignDelimiters: false });
 const needsControllerCutover = ({ tool, files }) => files.length > 0 && ['Flagger', 'Argo Rollouts'].includes(tool);
-const formatRowLocation = ({ field }) => `${(0,report_escape/* toMarkdownInlineCode */.li)(formatFieldLocation(field))} ${(0,report_escape/* toMarkdownInlineCode */.li)(formatSourceFieldPath(field).replace(/^spec\./, ''))}`;
-/** Groups the rows of one status in file order. Fields with the same note share one table row. */
-const groupRowsByNote = (rows, status) => {
-    const locationsWithNotes = new Set(status === 'carried' ? rows.filter((row) => row.status !== status).map(formatRowLocation) : []);
+const formatConversionRowSourceLocation = ({ field }) => `${(0,report_escape/* toMarkdownInlineCode */.li)(formatFieldLocation(field))} ${(0,report_escape/* toMarkdownInlineCode */.li)(formatSourceFieldPath(field).replace(/^spec\./, ''))}`;
+/**
+ * Groups the migration report's rows of one status by their note, in file order. Fields with the same note share one
+ * table row.
+ */
+const groupConversionRowsByNote = (rows, status) => {
+    const locationsWithNotes = new Set(status === 'carried' ? rows.filter((row) => row.status !== status).map(formatConversionRowSourceLocation) : []);
     const sortedRows = rows
-        .filter((row) => row.status === status && !locationsWithNotes.has(formatRowLocation(row)))
+        .filter((row) => row.status === status && !locationsWithNotes.has(formatConversionRowSourceLocation(row)))
         .sort((a, b) => formatFieldLocation(a.field).localeCompare(formatFieldLocation(b.field), 'en', { numeric: true }));
     return [...Map.groupBy(sortedRows, (row) => row.text)].map(([note, noteRows]) => [
         note,
-        [...new Set(noteRows.map(formatRowLocation))],
+        [...new Set(noteRows.map(formatConversionRowSourceLocation))],
     ]);
 };
-/** Renders the rows of one status as a table, or as indented lines for the log. Returns null if there are none. */
-const renderRowsWithStatus = (rows, status, isForLog) => {
-    const groups = groupRowsByNote(rows, status);
+/**
+ * Renders the migration report's rows of one status as a table, or as indented lines for the log. Returns null if there
+ * are none.
+ */
+const renderConversionRowsWithStatus = (rows, status, isForLog) => {
+    const groups = groupConversionRowsByNote(rows, status);
     if (groups.length === 0)
         return null;
     if (isForLog)
@@ -375,13 +386,13 @@ const renderRowsWithStatus = (rows, status, isForLog) => {
 const renderConversionTables = ({ rows }, isForLog) => {
     const blocks = [];
     for (const [status, title] of SECTION_TITLES) {
-        const table = renderRowsWithStatus(rows, status, isForLog);
+        const table = renderConversionRowsWithStatus(rows, status, isForLog);
         if (table !== null)
             blocks.push(`#### ${title}`, table);
     }
     if (isForLog)
         return blocks;
-    const convertedTable = renderRowsWithStatus(rows, 'carried', isForLog);
+    const convertedTable = renderConversionRowsWithStatus(rows, 'carried', isForLog);
     if (convertedTable !== null)
         blocks.push(`<details><summary>Converted</summary>\n\n${convertedTable}\n\n</details>`);
     return blocks;
@@ -424,7 +435,7 @@ const renderConvertedRelease = (migration, isForLog) => {
 const formatCountWithNoun = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 const formatMigrationHeadline = ({ migrations }) => {
     const convertedReleases = migrations.filter(({ files }) => files.length > 0);
-    const manualStepCount = convertedReleases.reduce((sum, { rows }) => sum + groupRowsByNote(rows, 'by-hand').length, 0);
+    const manualStepCount = convertedReleases.reduce((sum, { rows }) => sum + groupConversionRowsByNote(rows, 'by-hand').length, 0);
     const countPrefix = convertedReleases.length === migrations.length ? '' : `${convertedReleases.length} of `;
     return `${countPrefix}${formatCountWithNoun(migrations.length, 'release')} converted, with ${formatCountWithNoun(manualStepCount, 'manual step')}. Nothing was changed`;
 };
@@ -468,13 +479,13 @@ const renderMigrationLog = (result) => renderMigrationReportBlocks(result, true)
 
 
 
-const createRowBuilder = (status) => (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
-const buildManualStepRow = createRowBuilder('by-hand');
-const buildUnsupportedRow = createRowBuilder('lost');
-const buildChangedRow = createRowBuilder('changed');
-const buildConvertedRow = createRowBuilder('carried');
-const mapFieldToConfig = (field, config) => buildConvertedRow(field, (0,words/* formatBacktickList */.GG)(Object.keys(config)), config);
-const markRowAsRemark = (row) => ({ ...row, isRemark: true });
+const createConversionRowBuilder = (status) => (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
+const buildManualStepRow = createConversionRowBuilder('by-hand');
+const buildUnsupportedFieldRow = createConversionRowBuilder('lost');
+const buildChangedBehaviourRow = createConversionRowBuilder('changed');
+const buildConvertedFieldRow = createConversionRowBuilder('carried');
+const mapFieldToConfig = (field, config) => buildConvertedFieldRow(field, (0,words/* formatBacktickList */.GG)(Object.keys(config)), config);
+const markConversionRowAsRemark = (row) => ({ ...row, isRemark: true });
 /**
  * Converts a duration field to the setting `key`. For an invalid duration it returns no row, so that the migration
  * report lists the field as unrecognised.
@@ -493,15 +504,15 @@ const toActionsExpression = (text) => `\${{ ${text} }}`;
 const hasPathPrefix = (path, prefix) => prefix.every((key, index) => path[index] === key);
 const isFieldEmpty = (field) => field.value === '' || (typeof field.value === 'object' && listChildFields(field).length === 0);
 /**
- * Adds a row to the migration report for each nested field that has none, so that fields from newer versions of Flagger
- * or Argo Rollouts are never dropped silently.
+ * Adds a row to the migration report for each nested field that has none. This way, fields from newer versions of
+ * Flagger or Argo Rollouts are never dropped silently.
  */
 const buildUnrecognisedFieldRows = (field, rows) => {
     const coveringRows = rows.filter((row) => row.field.source === field.source && row.isRemark !== true);
     if (coveringRows.some((row) => hasPathPrefix(field.path, row.field.path)))
         return [];
     if (isFieldEmpty(field))
-        return [buildConvertedRow(field, 'Empty.')];
+        return [buildConvertedFieldRow(field, 'Empty.')];
     const nestedRows = rows.filter((row) => row.field.source === field.source && hasPathPrefix(row.field.path, field.path));
     const children = listChildFields(field);
     if (children.length > 0 && (nestedRows.length > 0 || children.every(isFieldEmpty)))
@@ -552,7 +563,7 @@ const checkWorkloadKindSupported = (reference) => {
     const kind = readFieldText(reference, 'kind');
     if (kind === '' || kind === 'Deployment')
         return null;
-    return buildUnsupportedRow(reference, `Only Deployments and Knative Services are supported, not \`${kind}\`.`);
+    return buildUnsupportedFieldRow(reference, `Only Deployments and Knative Services are supported, not \`${kind}\`.`);
 };
 const buildIncompleteObjectRow = (field, missingField) => buildManualStepRow(field, `The object has no ${missingField}. If it is a patch, pass the output of \`kustomize build\` in \`from\`.`);
 const IMAGE_REPOSITORY_PATTERN = /^[a-z0-9][\w.:/-]*$/;
@@ -566,9 +577,9 @@ const buildImageInputRow = (field, template, name) => {
     const repository = isKnown ? sourceRepository : `ghcr.io/${toActionsExpression('github.repository')}`;
     const image = `${IMAGE_REPOSITORY_PATTERN.test(containerName) ? `${containerName}=` : ''}${repository}:${toActionsExpression('github.sha')}`;
     const row = isKnown
-        ? buildConvertedRow(field, '`image`, tagged with the commit SHA.')
+        ? buildConvertedFieldRow(field, '`image`, tagged with the commit SHA.')
         : buildManualStepRow(field, 'The sources do not name the image. Correct `image` in the workflow.');
-    return { ...markRowAsRemark(row), inputs: { image } };
+    return { ...markConversionRowAsRemark(row), inputs: { image } };
 };
 /**
  * Converts a reference to a Deployment, such as `targetRef` or `workloadRef`, to the `deployment` and `image` inputs.
@@ -578,7 +589,7 @@ const convertDeploymentReference = (reference, { sources }, prefix = '') => {
     const deployment = findReferencedSource(sources, reference.source, objects/* DEPLOYMENT */.uH, name);
     return [
         mapFieldToConfig(getSubfield(reference, 'name'), { deployment: `${prefix}${name}` }),
-        ...applyFieldMappings(reference, [['apiVersion kind', buildConvertedRow, '`deployment`']]),
+        ...applyFieldMappings(reference, [['apiVersion kind', buildConvertedFieldRow, '`deployment`']]),
         buildImageInputRow(getSubfield(reference, 'name'), deployment === null ? null : getSubfield(getSpecField(deployment), 'template'), name),
     ];
 };
@@ -589,7 +600,7 @@ const convertSourceNamespace = (source) => {
     // as an expression.
     if (namespace === null || namespace.includes('{'))
         return buildManualStepRow(field, 'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.');
-    return { ...buildConvertedRow(field, '`namespace`'), inputs: { namespace } };
+    return { ...buildConvertedFieldRow(field, '`namespace`'), inputs: { namespace } };
 };
 /** Converts `progressDeadlineSeconds` to `ready-timeout`. Flagger and Argo Rollouts both default to 10 minutes. */
 const convertProgressDeadline = (spec) => {
@@ -610,8 +621,8 @@ const listSelectorLabelValues = (source, deployment, { sources }) => [source, fi
 
 const IN_CLUSTER_URL_PATTERN = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /**
- * Matches a top-level domain. A two-part host that ends in one, such as `example.com`, is treated as a public domain
- * instead of a Service host such as `prometheus.monitoring`.
+ * Matches a top-level domain. This distinguishes a public host such as `example.com` from a Service host such as
+ * `prometheus.monitoring`.
  */
 const TOP_LEVEL_DOMAIN_PATTERN = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
 /**
@@ -639,12 +650,15 @@ const buildPrometheusHeadersRow = (field) => ({
     ...buildManualStepRow(field, 'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.'),
     inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
 });
-/** Converts the setting that disables TLS verification for Prometheus, which has no equivalent here. */
+/**
+ * Builds the migration report row for a setting that disables TLS verification for Prometheus. This action always
+ * verifies certificates.
+ */
 const convertSkipTlsVerification = (field) => {
     if (!isFieldSet(field))
         return [];
     if (!isFieldTrue(field))
-        return [buildConvertedRow(field, 'Disabled.')];
+        return [buildConvertedFieldRow(field, 'Disabled.')];
     return [buildManualStepRow(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
 };
 
@@ -683,9 +697,10 @@ const PROXY_METRIC_PATTERN = /^(?:nginx_ingress|traefik|envoy|haproxy|kong|apisi
  */
 const POD_SUFFIX_PATTERN = String.raw `-\[[^\]]+\]\+(?:\(-\[[^\]]+\]\+\)|-\[[^\]]+\]\+)`;
 /**
- * Replaces a workload's or Service's name in a PromQL label value, and returns null if the name does not occur. The
- * last whole-word occurrence is replaced, because a namespace of the same name may precede it. In a hostname the
- * Service comes first, so the first occurrence is replaced.
+ * Replaces a workload's or Service's name in a PromQL label value. Returns null if the name does not occur.
+ *
+ * The last whole-word occurrence is replaced, because a namespace of the same name may precede it. In a hostname the
+ * Service comes first, so the first occurrence is replaced there.
  */
 const replaceNameInLabelValue = (value, name, replacement, suffix = '') => {
     if (!/^[a-z0-9.-]+$/.test(name))
@@ -702,20 +717,20 @@ const replaceNameInLabelValue = (value, name, replacement, suffix = '') => {
  * True if a PromQL label value starts with the name. For the name `checkout`, `old-checkout` does not count, because it
  * is a different workload. Only an anchor, a wildcard or the namespace that a proxy adds may precede the name.
  */
-const startsWithWholeName = (value, name) => /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(replaceNameInLabelValue(value, name, '@') ?? '');
+const labelValueStartsWithName = (value, name) => /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(replaceNameInLabelValue(value, name, '@') ?? '');
 const buildPodLabelMatcher = (metric) => {
     if (PROXY_METRIC_PATTERN.test(metric))
         return null;
     return metric.startsWith('istio_') ? 'destination_workload="{{deployment}}"' : 'pod=~"{{pods}}"';
 };
 /**
- * True if a wildcard follows the name's placeholder in a label value. For stable, such a pattern becomes `checkout.*`,
- * which would also match `checkout-canary`.
+ * True if a wildcard follows a placeholder in a label value, as in `{{service}}.*`. For stable, that becomes
+ * `checkout.*`, which also matches `checkout-canary`.
  */
 const hasWildcardAfterPlaceholder = (value) => /\}\}-?\.[*+]/.test(value);
 const rewriteServiceMatcher = (matcher, metric, names) => {
     const [value] = names.services
-        .filter((name) => PROXY_METRIC_PATTERN.test(metric) || startsWithWholeName(matcher.value, name))
+        .filter((name) => PROXY_METRIC_PATTERN.test(metric) || labelValueStartsWithName(matcher.value, name))
         .toSorted((a, b) => b.length - a.length)
         .flatMap((name) => replaceNameInLabelValue(matcher.value, name, '{{service}}') ?? []);
     // ingress-nginx counts the canary's requests under stable's Service, so a matcher on the Service's name cannot
@@ -734,14 +749,16 @@ const rewriteServiceMatcher = (matcher, metric, names) => {
  * Rewrites a label matcher with placeholders, so that it works for either version. Returns null if the matcher does not
  * select a version.
  */
-const rewriteMatcherForEitherVersion = (matcher, metric, names) => {
+const rewriteLabelMatcherWithPlaceholders = (matcher, metric, names) => {
     const { label, operator, value } = matcher;
     if (operator.startsWith('!'))
         return null;
     const hasHash = value.includes(CANARY_HASH_PLACEHOLDER);
     const namesWorkload = [names.deployment, ...names.services].includes(value.replace(/^(?:\^|\.\*)|(?:\$|-?\.[*+])$/g, ''));
     if (POD_LABEL_PATTERN.test(label))
-        return hasHash || namesWorkload || startsWithWholeName(value, names.deployment) ? `${label}=~"{{pods}}"` : null;
+        return hasHash || namesWorkload || labelValueStartsWithName(value, names.deployment)
+            ? `${label}=~"{{pods}}"`
+            : null;
     if (hasHash || names.labels[label] === value)
         return buildPodLabelMatcher(metric);
     const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
@@ -763,9 +780,8 @@ const selectsOnlyCanary = ({ label, operator, value }, names) => {
         return true;
     if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
         return false;
-    // Under Flagger, a pod, workload or app label with the value `NAME` selects only the canary, because stable is called
-    // `NAME-primary`. That does not hold if the value ends in a wildcard, or for the Service called `NAME`, which does
-    // not belong to the canary.
+    // Flagger calls stable `NAME-primary`, so a pod, workload or app label with the value `NAME` selects only the canary.
+    // A value that ends in a wildcard selects both versions. The Service called `NAME` does not belong to the canary.
     const isExactWorkloadLabel = [POD_LABEL_PATTERN, WORKLOAD_LABEL_PATTERN, APP_LABEL_PATTERN].some((pattern) => pattern.test(label)) &&
         !/\.[*+]\$?$/.test(value);
     return isExactWorkloadLabel || replaceNameInLabelValue(value, names.deployment, '', POD_SUFFIX_PATTERN) !== null;
@@ -789,15 +805,18 @@ const selectsStableSeries = (matchers, { deployment, services }) => {
     return positiveMatchers.some(({ label, value, replacement }) => primaryNames.some((primaryName) => value.includes(primaryName)) ||
         (replacement !== null && positiveMatchers.some((other) => other.label === label && other.value !== value)));
 };
-/** Rewrites a Flagger or Argo Rollouts query for the canary with placeholders, so that it works for either version. */
-const rewriteQueryForEitherVersion = (sourceQuery, names) => {
+/**
+ * Rewrites a Flagger or Argo Rollouts query so that it works for either version, by replacing the canary's names with
+ * placeholders.
+ */
+const rewriteQueryWithVersionPlaceholders = (sourceQuery, names) => {
     const text = compactQueryWhitespace(sourceQuery);
     const matchers = listLabelMatcherNodes((0,tree/* parseTreeWithPlaceholders */.CX)(text).top).map((node) => {
         const matcher = parseLabelMatcherNode(node, text);
         return {
             ...matcher,
             node,
-            replacement: rewriteMatcherForEitherVersion(matcher, getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text), names),
+            replacement: rewriteLabelMatcherWithPlaceholders(matcher, getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text), names),
         };
     });
     if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))
@@ -823,7 +842,7 @@ const rewriteQueryForEitherVersion = (sourceQuery, names) => {
  * returns null.
  */
 const mergeCanaryAndStableQueries = (canary, stable, names) => {
-    const canaryQuery = rewriteQueryForEitherVersion(canary, names);
+    const canaryQuery = rewriteQueryWithVersionPlaceholders(canary, names);
     if (!canaryQuery.ok || canaryQuery.value.includedStable)
         return null;
     const stableAsCanary = [
@@ -839,7 +858,8 @@ const mergeCanaryAndStableQueries = (canary, stable, names) => {
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/metrics/query-shape.js
-// Infers from a PromQL query's syntax tree whether its result is a single series, a total, or depends on its range.
+// Infers from a PromQL query's syntax tree whether it returns a single series, returns a total, or depends on its
+// range.
 
 
 
@@ -882,13 +902,13 @@ const isSingleSeriesExpression = (node, query, removedLabels = []) => {
 /** True if the query returns at most one series, however many pods there are. */
 const isSingleSeriesQuery = (query) => {
     const root = parseRootExpression(query);
-    // A range vector counts as a single series, so that the query is not wrapped in an aggregation. Metric validation
-    // later reports it as an error.
+    // A range vector is treated as a single series, so that it is not wrapped in `min()` or `max()`. Metric validation
+    // later rejects the query.
     return root === null || isRangeVectorNode(root) || isSingleSeriesExpression(root, query);
 };
 /**
- * Returns the power by which the value grows with traffic or pod count. It is 1 for a sum, and 0 for an average or a
- * ratio of sums.
+ * Returns the exponent n for which a PromQL expression's value is proportional to traffic^n. It is 1 for a sum, count
+ * or rate, and 0 for a ratio of two sums.
  */
 const computeTrafficScalingExponent = (node, query) => {
     const name = getFunctionName(node, query);
@@ -908,8 +928,8 @@ const isTrafficDependentTotal = (query) => {
     return root !== null && computeTrafficScalingExponent(root, query) > 0;
 };
 /**
- * True if a longer range changes the scale of the query's value, as with `increase` or `max_over_time`. `rate` and
- * `irate` are per second, so they are unaffected.
+ * True if a longer range may change the scale of the query's value, as with `increase` or `max_over_time`. Only `rate`
+ * and `irate` count as unaffected, because they are per second.
  */
 const isRangeSensitiveQuery = (query) => (0,tree/* listSyntaxNodes */.hF)((0,tree/* parseTreeWithPlaceholders */.CX)(query).top)
     .filter(isRangeVectorNode)
@@ -959,26 +979,27 @@ const validateGeneratedConfig = (config, stepInputs, catalogue) => {
 // EXTERNAL MODULE: ./lib/config/inputs/inputs.js + 1 modules
 var inputs = __webpack_require__(9680);
 ;// CONCATENATED MODULE: ./lib/migrate/print/merge-rows.js
-// Merges the conversion rows into one configuration, and drops the settings that fail validation.
+// Merges the settings from all rows of the migration report into one configuration, and drops those that fail
+// validation.
 
 
 
 
 
-const getRowSettings = (row) => ({ ...row.config, ...row.inputs });
+const getConversionRowSettings = (row) => ({ ...row.config, ...row.inputs });
 const toManualStepRow = (row, text) => ({
     ...row,
     ...buildManualStepRow(row.field, text),
     inputs: {},
 });
 /**
- * Flagger or Argo Rollouts may set a value for each metric or step, where this action has one setting for the whole
- * release. The first value is kept, and each later field with a different value is reported as a manual step.
+ * Keeps the first value of each setting, and reports later fields with a different value as manual steps. Flagger and
+ * Argo Rollouts allow some values per metric or step, where this action has one per release.
  */
 const withoutConflictingSettings = (rows) => {
     const firstValues = new Map();
     return rows.map((row) => {
-        const scalarEntries = Object.entries(getRowSettings(row)).filter(([, value]) => !Array.isArray(value));
+        const scalarEntries = Object.entries(getConversionRowSettings(row)).filter(([, value]) => !Array.isArray(value));
         const conflictingKeys = scalarEntries
             .filter(([key, value]) => (firstValues.get(key) ?? value) !== value)
             .map(([key]) => key);
@@ -999,7 +1020,7 @@ const withSingleRouter = (rows, { routeKinds }) => {
     const text = `Not converted. A rollout uses one router, here \`${firstRouter}\`. Requests through this route stay on stable. See the plan for what that requires.`;
     return rows.map((row) => ((findRowRouter(row) ?? firstRouter) === firstRouter ? row : toManualStepRow(row, text)));
 };
-const withUniqueItemNames = (items) => {
+const appendSuffixToDuplicateNames = (items) => {
     const names = items.map((item) => (0,shape/* asString */.oJ)((0,shape/* asRecord */.qY)(item)['name']));
     return items.map((item, index) => {
         const duplicateCount = names.slice(0, index).filter((name) => name !== null && name === names[index]).length;
@@ -1011,7 +1032,7 @@ const mergeSettingValues = (values) => {
         return values[0] ?? null;
     const allItems = values.flat();
     const items = [...new Map(allItems.map((item) => [(0,shape/* toCanonicalJson */.s5)(item), item])).values()];
-    return items.length === 1 && typeof items[0] === 'string' ? items[0] : withUniqueItemNames(items);
+    return items.length === 1 && typeof items[0] === 'string' ? items[0] : appendSuffixToDuplicateNames(items);
 };
 /** Merges the settings, and sorts them in the order in which the inputs are documented. */
 const mergeSettings = (settingsList) => {
@@ -1027,7 +1048,7 @@ const withoutMetricLanguage = (config) => {
     const metrics = config['metrics'];
     return { ...config, metrics: metrics.map(({ language: _, ...metric }) => metric) };
 };
-const mergeRowsIntoConfig = (rows) => {
+const mergeConversionRowsIntoConfig = (rows) => {
     const config = mergeSettings(rows.map((row) => row.config ?? {}));
     const inputs = mergeSettings(rows.map((row) => row.inputs ?? {}));
     const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
@@ -1041,18 +1062,18 @@ const mergeRowsIntoConfig = (rows) => {
 };
 const getFindingSettingName = ({ at: { file, path } }) => file === GENERATED_CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 /**
- * These settings cannot be dropped if they are invalid. Without them, the workflow would release something else, or
- * release it less safely.
+ * If one of these settings is invalid, `migrate` generates no files for the release. Without the setting, the workflow
+ * would release something else, or release it less safely.
  */
 const ESSENTIAL_SETTINGS = ['deployment', 'image', 'metrics', 'steps', 'strategy', 'keep-stable'];
 /**
- * Merges the rows and keeps the settings that pass validation. A row with an invalid setting becomes a manual step that
- * reports the error.
+ * Merges the settings of the migration report's rows, and keeps those that pass validation. A row with an invalid
+ * setting becomes a manual step that reports the error.
  */
-const mergeAndValidateRows = (sourceRows, catalogue) => {
+const mergeAndValidateConvertedSettings = (sourceRows, catalogue) => {
     const rows = withSingleRouter(withoutConflictingSettings(sourceRows), catalogue);
-    const settings = mergeRowsIntoConfig(rows);
-    if (!rows.some((row) => 'deployment' in getRowSettings(row)))
+    const settings = mergeConversionRowsIntoConfig(rows);
+    if (!rows.some((row) => 'deployment' in getConversionRowSettings(row)))
         return { rows, settings: null, warnings: [] };
     const { issues, warnings } = validateGeneratedConfig(settings.config, settings.inputs, catalogue);
     const [issue] = issues;
@@ -1060,7 +1081,7 @@ const mergeAndValidateRows = (sourceRows, catalogue) => {
         return { rows, settings, warnings };
     const key = getFindingSettingName(issue);
     const text = `The converted \`${key}\` would be invalid. ${issue.message}.`;
-    const setsInvalidKey = (row) => key in getRowSettings(row);
+    const setsInvalidKey = (row) => key in getConversionRowSettings(row);
     if (!rows.some(setsInvalidKey))
         return {
             rows: [...rows, ...rows.slice(0, 1).map((row) => toManualStepRow(row, text))],
@@ -1070,7 +1091,7 @@ const mergeAndValidateRows = (sourceRows, catalogue) => {
     const remainingRows = rows.map((row) => (setsInvalidKey(row) ? toManualStepRow(row, `Not converted. ${text}`) : row));
     if (ESSENTIAL_SETTINGS.includes(key))
         return { rows: remainingRows, settings: null, warnings: [] };
-    return mergeAndValidateRows(remainingRows, catalogue);
+    return mergeAndValidateConvertedSettings(remainingRows, catalogue);
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/metrics/threshold-metric.js
@@ -1083,9 +1104,9 @@ const mergeAndValidateRows = (sourceRows, catalogue) => {
 const formatPercentSetting = (percent) => `${Number(percent.toFixed(6))}%`;
 const COMPARED_WITH_STABLE_NOTE = 'The canary is compared with stable, so it can be rolled back below your threshold, which is kept as `ceiling`.';
 const buildDryRunConfig = ({ isDryRun }) => isDryRun ? { 'dry-run': true } : {};
-/** Each metric is validated separately, so that an invalid one does not discard the others. */
+/** Validates one converted metric on its own, so that an invalid metric does not discard the others. */
 const validateConvertedMetric = (rows, { migrationContext, names }) => {
-    const { config, inputs } = mergeRowsIntoConfig(rows);
+    const { config, inputs } = mergeConversionRowsIntoConfig(rows);
     const baseConfig = { deployment: names.deployment, prometheus: 'https://example.com' };
     const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, migrationContext.catalogue).issues;
     return issue === undefined ? (0,units.ok)(rows) : (0,units/* problem */.CC)(issue.message);
@@ -1093,11 +1114,11 @@ const validateConvertedMetric = (rows, { migrationContext, names }) => {
 const NARROWED_TO_CANARY_NOTE = "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
 const buildSkippedMetricRow = (field, name, why) => buildManualStepRow(field, `The metric \`${name}\` is not converted, because ${why}.`);
 /**
- * Adds `preset: auto` if no metric could be converted, so that a release does not lose its analysis. `address` is the
- * Prometheus URL to use if no row sets one.
+ * Adds `preset: auto` if no metric or check could be converted, so that a release does not lose its analysis. `address`
+ * is the Prometheus URL to use if none is configured yet.
  */
-const withFallbackPreset = (field, rows, address = '') => {
-    const { config, inputs } = mergeRowsIntoConfig(rows);
+const withFallbackMetricsPreset = (field, rows, address = '') => {
+    const { config, inputs } = mergeConversionRowsIntoConfig(rows);
     if ('metrics' in config || 'checks' in config)
         return rows;
     const text = 'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
@@ -1105,7 +1126,7 @@ const withFallbackPreset = (field, rows, address = '') => {
     const fallbackRows = [buildManualStepRow(field, text, { metrics: [{ preset: 'auto' }] })];
     if (!hasAddress)
         fallbackRows.push(convertPrometheusAddress(field, address));
-    return [...rows, ...fallbackRows.map(markRowAsRemark)];
+    return [...rows, ...fallbackRows.map(markConversionRowAsRemark)];
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/metrics/error-ratio.js
@@ -1127,52 +1148,54 @@ const parseCounterRate = (node, query) => {
     const matchers = listLabelMatcherNodes(selector).map((matcherNode) => parseLabelMatcherNode(matcherNode, query));
     return { offset: 0, scale: 1, part: { metric, matchers, wrapperText } };
 };
-const scaleRatioTerm = (term, factor) => ({
+const multiplyRatioExpressionByConstant = (term, factor) => ({
     ...term,
     offset: term.offset * factor,
     scale: term.scale * factor,
 });
-const combineRatioTerms = (left, operator, right) => {
+const applyOperatorToRatioExpressions = (left, operator, right) => {
     if (left.part !== undefined && right.part !== undefined) {
         const isRatio = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
         return isRatio ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
     }
     if (operator === '*')
-        return left.part === undefined ? scaleRatioTerm(right, left.offset) : scaleRatioTerm(left, right.offset);
+        return left.part === undefined
+            ? multiplyRatioExpressionByConstant(right, left.offset)
+            : multiplyRatioExpressionByConstant(left, right.offset);
     if (operator === '-' && left.part === undefined)
-        return { ...scaleRatioTerm(right, -1), offset: left.offset - right.offset };
+        return { ...multiplyRatioExpressionByConstant(right, -1), offset: left.offset - right.offset };
     return null;
 };
 /** Matches a guard against missing data or zero traffic, such as `or vector(0)` or `> 0`. */
 const NO_DATA_GUARD_PATTERN = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
-const parseRatioTerm = (node, query) => {
+const parsePromqlRatioExpression = (node, query) => {
     if (node === null)
         return null;
     if (node.name === 'ParenExpr')
-        return parseRatioTerm(node.firstChild, query);
+        return parsePromqlRatioExpression(node.firstChild, query);
     if (node.name === 'AggregateExpr')
         return parseCounterRate(node, query);
     if (node.name === 'FunctionCall' && getSyntaxNodeText(node.firstChild, query) === 'scalar')
-        return parseRatioTerm(node.lastChild?.firstChild ?? null, query);
+        return parsePromqlRatioExpression(node.lastChild?.firstChild ?? null, query);
     const number = parseFiniteNumber(getSyntaxNodeText(node, query));
     if (number !== null)
         return { offset: number, scale: 0 };
     const { firstChild: first, lastChild: last } = node;
     if (node.name !== 'BinaryExpr' || first === null || last === null)
         return null;
-    const left = parseRatioTerm(first, query);
+    const left = parsePromqlRatioExpression(first, query);
     if (NO_DATA_GUARD_PATTERN.test(query.slice(first.to, node.to).replaceAll(' ', '')))
         return left;
-    const right = parseRatioTerm(last, query);
+    const right = parsePromqlRatioExpression(last, query);
     if (left === null || right === null)
         return null;
-    return combineRatioTerms(left, query.slice(first.to, last.from).trim(), right);
+    return applyOperatorToRatioExpressions(left, query.slice(first.to, last.from).trim(), right);
 };
 const NEGATED_OPERATORS = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 const formatSeriesSelector = (metric, matchers) => `${metric}{${[...new Set(matchers.map(formatSourceLabelMatcher))].join(', ')}}`;
 /**
- * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`, and sums
- * of seconds or bytes do not count requests.
+ * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`. Sums of
+ * seconds or bytes do not count requests.
  */
 const isRequestCounter = ({ metric, matchers }) => {
     if (metric.endsWith('_bucket'))
@@ -1184,7 +1207,7 @@ const isRequestCounter = ({ metric, matchers }) => {
  * null for any other query.
  */
 const convertRatioToErrorCounters = (query, { min, max }) => {
-    const term = parseRatioTerm(parseRootExpression(query), query);
+    const term = parsePromqlRatioExpression(parseRootExpression(query), query);
     if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all))
         return null;
     const { part, all, offset, scale } = term;
@@ -1223,8 +1246,8 @@ const convertRatioToErrorCounters = (query, { min, max }) => {
 
 
 /**
- * A minimum this small is the converted form of the condition `> 0`. On a request total, it only requires some traffic,
- * so the canary can meet it at any weight.
+ * The condition `> 0` is converted to a minimum this small. Such a minimum only requires some traffic, so the canary
+ * can meet it at any weight.
  */
 const NEAR_ZERO_THRESHOLD = 1e-9;
 const MINIMUM_ON_TOTAL_REASON = 'it has a minimum on a total, which the canary cannot reach at its first weight. Use a ratio, or add the `query` with a `min` that suits the first weight';
@@ -1242,10 +1265,10 @@ const aggregateToSingleSeries = (query, { limits, series }) => {
         metrics.push({ query: `${maxAggregator}(${query})`, max });
     return metrics;
 };
-const withOriginalRangeIfNeeded = (query, range) => range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
+const restoreOriginalQueryRange = (query, range) => range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 const convertToQueryMetric = (sourceQuery, metric) => {
     const { name, field, limits, timingConfig, range, series } = metric;
-    const query = withOriginalRangeIfNeeded(sourceQuery, range);
+    const query = restoreOriginalQueryRange(sourceQuery, range);
     const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
     const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
         name,
@@ -1255,15 +1278,14 @@ const convertToQueryMetric = (sourceQuery, metric) => {
         ...buildDryRunConfig(metric),
     }));
     if (isSingleSeries || series !== undefined)
-        return buildConvertedRow(field, '`query`', { metrics });
+        return buildConvertedFieldRow(field, '`query`', { metrics });
     const severalSeriesNote = 'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
-    return buildChangedRow(field, severalSeriesNote, { metrics });
+    return buildChangedBehaviourRow(field, severalSeriesNote, { metrics });
 };
 const stripParentheses = (node) => node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 /**
- * Converts a threshold on a query that divides the canary's value by stable's to `max-decrease` and `max-increase`.
- * Returns null for any other query. A ratio of two totals is not converted either, because it changes with the canary
- * weight.
+ * Converts a threshold on the ratio canary/stable to `max-decrease` and `max-increase`. Returns null for any other
+ * query. A ratio of two totals is not converted either, because it changes with the canary weight.
  */
 const convertCanaryToStableRatio = (metric, { names }) => {
     const { name, field, query, limits, timingConfig, range } = metric;
@@ -1289,20 +1311,20 @@ const convertCanaryToStableRatio = (metric, { names }) => {
         {
             name,
             language: 'promql',
-            query: withOriginalRangeIfNeeded(mergedQuery.query, range),
+            query: restoreOriginalQueryRange(mergedQuery.query, range),
             ...keys,
             ...timingConfig,
             ...buildDryRunConfig(metric),
         },
     ];
-    return buildChangedRow(field, `The ratio of canary to stable is now ${(0,words/* formatBacktickList */.GG)(Object.keys(keys))}, on one query for both versions.`, { metrics });
+    return buildChangedBehaviourRow(field, `The ratio of canary to stable is now ${(0,words/* formatBacktickList */.GG)(Object.keys(keys))}, on one query for both versions.`, { metrics });
 };
 const convertPrometheusMetric = (metric, conversionContext) => {
     const { name, field, limits, series, appliesAfterFirstWeight } = metric;
     const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
     if (ratioRow !== null)
         return validateConvertedMetric([ratioRow], conversionContext);
-    const rewrittenQuery = rewriteQueryForEitherVersion(metric.query, conversionContext.names);
+    const rewrittenQuery = rewriteQueryWithVersionPlaceholders(metric.query, conversionContext.names);
     if (!rewrittenQuery.ok)
         return rewrittenQuery;
     const { query, replacedLabels, includedStable } = rewrittenQuery.value;
@@ -1320,14 +1342,14 @@ const convertPrometheusMetric = (metric, conversionContext) => {
     else {
         const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
         const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
-        rows.push(buildChangedRow(field, text, { metrics }));
+        rows.push(buildChangedBehaviourRow(field, text, { metrics }));
     }
     if (replacedLabels.length > 0) {
         const text = `The query now selects each version by pod or workload instead of ${(0,words/* formatBacktickList */.GG)(replacedLabels)}. The plan checks that your series have that label.`;
-        rows.push(buildChangedRow(field, text));
+        rows.push(buildChangedBehaviourRow(field, text));
     }
     if (includedStable)
-        rows.push(buildChangedRow(field, NARROWED_TO_CANARY_NOTE));
+        rows.push(buildChangedBehaviourRow(field, NARROWED_TO_CANARY_NOTE));
     return validateConvertedMetric(rows, conversionContext);
 };
 
@@ -1460,12 +1482,12 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
     const { sharesLabelsWithStable, canaryService } = conversionContext.names;
     const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) => metric.query.includes(name));
     const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
-    const rows = [{ ...buildChangedRow(metric.field, text, { metrics }), inputs }];
+    const rows = [{ ...buildChangedBehaviourRow(metric.field, text, { metrics }), inputs }];
     if (includedStable)
-        rows.push(buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE));
+        rows.push(buildChangedBehaviourRow(metric.field, NARROWED_TO_CANARY_NOTE));
     if (secrets.length > 0) {
         const secretsNote = `Create the secrets ${(0,words/* formatBacktickList */.GG)(secrets)}.${vendor.note ?? ''}`;
-        rows.push(markRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
+        rows.push(markConversionRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
     }
     return validateConvertedMetric(rows, conversionContext);
 };
@@ -1490,10 +1512,10 @@ const MAX_STEPS_DURATION_MS = 4 * HOUR_MS;
 const APPROVAL_STEP_NOTE = 'The step gets `approval: true`. Approve with `/canary resume` or `command: resume`. Without approval, it rolls back after `approval-timeout` (default 1h).';
 const APPROVAL_BEFORE_JOB_NOTE = 'To require approval before the job starts, give it an `environment` with required reviewers.';
 /**
- * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the tool
- * being replaced accepts a weight that is smaller than one pod's share of the traffic.
+ * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the original
+ * tool accepts a weight below one pod's share of the traffic.
  */
-const buildReplicaSplitRow = (field) => buildChangedRow(field, 'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.', { route: 'replicas', allow: ['rounding'] });
+const buildReplicaSplitRow = (field) => buildChangedBehaviourRow(field, 'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.', { route: 'replicas', allow: ['rounding'] });
 const buildStepsConfig = (steps) => {
     const stepConfigs = steps.map(({ weight, intervalMs, approval }) => ({
         weight,
@@ -1506,12 +1528,14 @@ const buildStepsConfig = (steps) => {
         return { steps: stepConfigs };
     return { weights: stepConfigs.map(({ weight }) => weight).join(', '), interval };
 };
-/** Raises `timeout` and adds a manual step if the steps take too long for the default. */
-const buildLongTimeoutRows = (field, totalMs) => {
+/** If the steps take too long for the default `timeout`, raises it and adds a manual step to the migration report. */
+const buildTimeoutIncreaseRows = (field, totalMs) => {
     if (totalMs <= MAX_STEPS_DURATION_MS)
         return [];
     const note = `The steps take \`${(0,durations/* formatDurationInput */.Y_)(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
-    return [markRowAsRemark(buildManualStepRow(field, note, { timeout: (0,durations/* formatDurationInput */.Y_)(totalMs + HOUR_MS) }))];
+    return [
+        markConversionRowAsRemark(buildManualStepRow(field, note, { timeout: (0,durations/* formatDurationInput */.Y_)(totalMs + HOUR_MS) })),
+    ];
 };
 /**
  * Converts the steps to the shortest equivalent configuration, and checks their total duration. `isGated` is true if
@@ -1520,7 +1544,7 @@ const buildLongTimeoutRows = (field, totalMs) => {
 const convertStepsToConfigRows = (field, steps, isGated = false) => {
     if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
         return [
-            markRowAsRemark(buildChangedRow(field, `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`)),
+            markConversionRowAsRemark(buildChangedBehaviourRow(field, `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`)),
             ...convertStepsToConfigRows(field, [
                 ...steps,
                 { weight: FALLBACK_WEIGHT_PERCENT, intervalMs: ONE_MINUTE_MS, approval: isGated },
@@ -1528,12 +1552,15 @@ const convertStepsToConfigRows = (field, steps, isGated = false) => {
         ];
     if (steps.length === 0)
         return [
-            markRowAsRemark(buildChangedRow(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
+            markConversionRowAsRemark(buildChangedBehaviourRow(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
                 interval: '1m',
             })),
         ];
     const totalMs = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
-    return [markRowAsRemark(mapFieldToConfig(field, buildStepsConfig(steps))), ...buildLongTimeoutRows(field, totalMs)];
+    return [
+        markConversionRowAsRemark(mapFieldToConfig(field, buildStepsConfig(steps))),
+        ...buildTimeoutIncreaseRows(field, totalMs),
+    ];
 };
 const SELECTOR_SWITCH_NOTE = "Converted to `route: selector`, which switches the Service's selector. Before the switch, only `checks`, `load` and pod health apply. `metrics` are analysed after it, while the old version is kept for an instant rollback.";
 /**
@@ -1551,8 +1578,8 @@ const buildSelectorSwitchRows = (field, beforeMs, afterMs, isGated) => {
         }
         : { strategy: 'blue-green', interval, 'keep-stable': keepStable };
     return [
-        markRowAsRemark(buildChangedRow(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
-        ...buildLongTimeoutRows(field, beforeMs + afterMs),
+        markConversionRowAsRemark(buildChangedBehaviourRow(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
+        ...buildTimeoutIncreaseRows(field, beforeMs + afterMs),
     ];
 };
 /** Returns the reason why a weight cannot follow the earlier steps, or null if it can. */
@@ -1568,22 +1595,22 @@ const findStepWeightProblem = (weight, earlierSteps, splitsByReplicas) => {
  * `^(.*?;)?(type=insider)(;.*)?$`.
  */
 const SINGLE_COOKIE_PATTERN = /^\^?(?:\(\.\*\??; ?[*?]?\)\?|\.\*)?\(?([\w-]+)=([\w-]+)\)?(?:\(;\.\*\)\?|\.\*)?\$?$/;
-const formatCohortIfValid = (kind, name, value) => cohort_text/* COHORT_NAME_PATTERN */.xJ.test(name) && cohort_text/* COHORT_VALUE_PATTERN */.Nb.test(value) ? `${kind} ${name}=${value}` : null;
+const formatHeaderOrCookieMatch = (kind, name, value) => cohort_text/* COHORT_NAME_PATTERN */.xJ.test(name) && cohort_text/* COHORT_VALUE_PATTERN */.Nb.test(value) ? `${kind} ${name}=${value}` : null;
 /**
  * Converts an `exact` or `regex` header matcher to a value for `match` or `preview`. Returns null if it can match more
  * than one value.
  */
-const convertHeaderMatchToCohort = (header, matcher, isNginx = false) => {
+const convertHeaderMatcherToMatchInput = (header, matcher, isNginx = false) => {
     const exact = readFieldText(matcher, 'exact');
     const regex = readFieldText(matcher, 'regex');
     if (header.toLowerCase() !== 'cookie')
-        return formatCohortIfValid('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
-    // For ingress-nginx, `exact` is the cookie's name (flagger 1.44.0, pkg/router/ingress.go). For other routers it is
-    // the whole Cookie header.
+        return formatHeaderOrCookieMatch('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
+    // For ingress-nginx, `exact` is the cookie's name (flagger 1.44.0, pkg/router/ingress.go). For other routers, `exact`
+    // is the whole Cookie header.
     const [, name, value = ''] = SINGLE_COOKIE_PATTERN.exec(exact || regex) ?? [];
     if (name !== undefined)
-        return formatCohortIfValid('cookie', name, value);
-    return isNginx ? formatCohortIfValid('cookie', exact, 'always') : null;
+        return formatHeaderOrCookieMatch('cookie', name, value);
+    return isNginx ? formatHeaderOrCookieMatch('cookie', exact, 'always') : null;
 };
 const SINGLE_COHORT_NOTE = 'Users can only be selected by one exact header or cookie value, as `header NAME=VALUE` or `cookie NAME=VALUE`. Have your CDN or login service set one for the whole group.';
 
@@ -1611,14 +1638,17 @@ const ROUTE_KINDS_BY_PROVIDER = {
     skipper: 'skipper',
     apisix: 'apisixroute',
 };
-/** With these providers the user creates the route, and this field of the Canary refers to it. */
+/** For Flagger providers whose route the user creates, the field of the Canary that names that route. */
 const ROUTE_REFERENCE_FIELDS = {
     nginx: 'ingressRef',
     skipper: 'ingressRef',
     apisix: 'routeRef',
 };
-/** Lists the values that the Flagger controller's Deployment gives a flag, or that its HelmRelease gives a key. */
-const listControllerSettingValues = (source, flag, key) => {
+/**
+ * Lists the values of one Flagger controller setting, from the command-line `flag` in its Deployment or from `key` in
+ * its HelmRelease values.
+ */
+const listFlaggerControllerSettingValues = (source, flag, key) => {
     const spec = getSpecField(source);
     if (source.type.startsWith('HelmRelease.') && source.name === 'flagger')
         return [readFieldText(spec, 'values', key)];
@@ -1640,7 +1670,7 @@ const readFlaggerControllerSetting = (sources, flag, key) => {
     const values = sources.flatMap((source) => {
         // A host without dots is a Service in the Flagger controller's namespace.
         const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
-        return listControllerSettingValues(source, flag, key)
+        return listFlaggerControllerSettingValues(source, flag, key)
             .filter(Boolean)
             .map((value) => value.replace(/^https?:\/\/[\w-]+(?=[:/]|$)/, (host) => `${host}${suffix}`));
     });
@@ -1669,9 +1699,9 @@ const detectFlaggerMeshProvider = (spec, sources) => {
  */
 const getApexServiceName = (spec) => readFieldText(spec, 'service', 'name') || readFieldText(spec, 'targetRef', 'name');
 /**
- * Returns the name of stable's Service after the cutover from Flagger. That is normally the apex Service, which clients
- * call. A TrafficSplit needs a backend other than the Service that it splits, so with a TrafficSplit stable keeps the
- * `-primary` Service.
+ * Returns the name of stable's Service once Flagger is removed. That is normally the Service that clients call
+ * (Flagger's apex). With a TrafficSplit it is the `-primary` Service, because the split needs a backend other than its
+ * root Service.
  */
 const getServiceNameAfterCutover = (spec, provider) => getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider) === 'trafficsplit'
     ? `${getApexServiceName(spec)}-primary`
@@ -1679,9 +1709,9 @@ const getServiceNameAfterCutover = (spec, provider) => getOwnProperty(ROUTE_KIND
 const convertProviderToRoute = (spec, provider) => {
     const field = getSubfield(spec, 'provider');
     if (provider === 'kubernetes')
-        return buildConvertedRow(field, '`route`');
+        return buildConvertedFieldRow(field, '`route`');
     if (provider === 'knative')
-        return buildConvertedRow(field, 'A Knative Service is its own route.');
+        return buildConvertedFieldRow(field, 'A Knative Service is its own route.');
     if (provider === 'kuma')
         return buildManualStepRow(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");
     const kind = getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider);
@@ -1699,7 +1729,7 @@ const convertFlaggerRouting = (spec, provider) => {
         rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildManualStepRow, text]]));
     }
     else {
-        rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildConvertedRow, '`route`']]));
+        rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildConvertedFieldRow, '`route`']]));
     }
     if (provider !== 'knative') {
         const service = getServiceNameAfterCutover(spec, provider);
@@ -1719,7 +1749,10 @@ const GATE_WEBHOOK_TYPES = ['confirm-promotion', 'confirm-traffic-increase'];
 const WEIGHT_FIELDS = 'stepWeight stepWeights maxWeight';
 const readFlaggerIntervalMs = (analysis) => Math.max(MIN_INTERVAL_MS, readFieldDuration(analysis, 'interval') ?? ONE_MINUTE_MS);
 const hasApprovalGate = (webhookTypes) => webhookTypes.some((type) => GATE_WEBHOOK_TYPES.includes(type));
-/** `stepWeight` overrides `stepWeights`, and is added repeatedly until the maximum weight is reached or exceeded. */
+/**
+ * Converts a Flagger Canary's weights to steps. `stepWeight` overrides `stepWeights`, and is added repeatedly until the
+ * maximum weight is reached or exceeded.
+ */
 const convertStepWeights = (analysis) => {
     const weightFields = listFieldItems(getSubfield(analysis, 'stepWeights'));
     const listedWeights = weightFields.flatMap((field) => readFieldNumber(field) ?? []);
@@ -1735,11 +1768,11 @@ const convertStepWeights = (analysis) => {
         rows: [
             ...sourceFields
                 .filter((field) => readFieldNumber(field) !== null)
-                .map((field) => buildConvertedRow(field, 'The weights.')),
+                .map((field) => buildConvertedFieldRow(field, 'The weights.')),
             ...applyFieldMappings(analysis, [
                 [
                     'match',
-                    buildUnsupportedRow,
+                    buildUnsupportedFieldRow,
                     'Weights apply to all requests on the route. Use `match` to start with selected users.',
                 ],
             ]),
@@ -1747,23 +1780,23 @@ const convertStepWeights = (analysis) => {
     };
 };
 /**
- * In Flagger, a request needs to match only one of the conditions, but all headers of that condition. Only the first
- * condition with a single exact header or cookie is converted.
+ * Converts Flagger's A/B test conditions to the `match` input. Flagger accepts a request that matches all headers of
+ * any one condition. Only the first condition with a single exact header or cookie is converted.
  */
 const convertMatchConditions = (match, provider) => {
     const cohorts = listFieldItems(match).map((condition) => {
         const [header, ...otherHeaders] = listChildFields(getSubfield(condition, 'headers'));
         if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length > 1)
             return null;
-        return convertHeaderMatchToCohort(getFieldKey(header), header, provider === 'nginx');
+        return convertHeaderMatcherToMatchInput(getFieldKey(header), header, provider === 'nginx');
     });
     const chosenIndex = cohorts.findIndex((cohort) => cohort !== null);
     const text = 'Converted to `match`. Matched users are not a random sample, so their metrics are reported but only a total failure triggers a rollback.';
     return listFieldItems(match).map((condition, index) => index === chosenIndex
-        ? buildChangedRow(condition, text, { match: cohorts[index] ?? '' })
+        ? buildChangedBehaviourRow(condition, text, { match: cohorts[index] ?? '' })
         : buildManualStepRow(condition, `Not converted. ${SINGLE_COHORT_NOTE}`));
 };
-const convertIterationsToSteps = (analysis, iterations, provider) => {
+const convertFlaggerIterationsToSteps = (analysis, iterations, provider) => {
     const intervalMs = iterations * readFlaggerIntervalMs(analysis);
     const cohortRows = convertMatchConditions(getSubfield(analysis, 'match'), provider);
     const hasCohort = cohortRows.some(({ status }) => status === 'changed');
@@ -1774,49 +1807,49 @@ const convertIterationsToSteps = (analysis, iterations, provider) => {
     return {
         steps: weights.map((weight) => ({ weight, intervalMs })),
         rows: [
-            buildChangedRow(getSubfield(analysis, 'iterations'), text),
+            buildChangedBehaviourRow(getSubfield(analysis, 'iterations'), text),
             ...cohortRows,
             ...applyFieldMappings(analysis, [
-                [WEIGHT_FIELDS, buildConvertedRow, 'Flagger also ignores this when `iterations` is set.'],
+                [WEIGHT_FIELDS, buildConvertedFieldRow, 'Flagger also ignores this when `iterations` is set.'],
             ]),
         ],
     };
 };
 const convertMirrorSettings = (analysis, provider) => {
     if (!isFieldTrue(analysis, 'mirror'))
-        return applyFieldMappings(analysis, [['mirror mirrorWeight', buildConvertedRow, 'Disabled.']]);
+        return applyFieldMappings(analysis, [['mirror mirrorWeight', buildConvertedFieldRow, 'Disabled.']]);
     // Flagger's A/B testing code (`runAB`) never mirrors traffic.
     if ((readFieldNumber(analysis, 'iterations') ?? 0) > 0 && listFieldItems(getSubfield(analysis, 'match')).length > 0)
         return applyFieldMappings(analysis, [
-            ['mirror mirrorWeight', buildConvertedRow, 'Flagger also ignores this in an A/B test.'],
+            ['mirror mirrorWeight', buildConvertedFieldRow, 'Flagger also ignores this in an A/B test.'],
         ]);
     if (!['istio', 'gatewayapi', ''].includes(provider))
         return applyFieldMappings(analysis, [
-            ['mirror mirrorWeight', buildUnsupportedRow, 'Traffic mirroring requires Istio or Gateway API.'],
+            ['mirror mirrorWeight', buildUnsupportedFieldRow, 'Traffic mirroring requires Istio or Gateway API.'],
         ]);
     const config = { mirror: `${readFieldNumber(analysis, 'mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
     return [
-        buildChangedRow(getSubfield(analysis, 'mirror'), 'Converted to `mirror`, which runs for one interval before the canary gets users.', config),
-        ...applyFieldMappings(analysis, [['mirrorWeight', buildConvertedRow, '`mirror`']]),
+        buildChangedBehaviourRow(getSubfield(analysis, 'mirror'), 'Converted to `mirror`, which runs for one interval before the canary gets users.', config),
+        ...applyFieldMappings(analysis, [['mirrorWeight', buildConvertedFieldRow, '`mirror`']]),
     ];
 };
 /**
- * Converts a Canary without a router, which Flagger always runs as blue-green. The converted release analyses metrics
- * after the traffic switch, for as long as Flagger analysed them before the switch.
+ * Converts a Flagger Canary without a router, which Flagger always runs as blue-green. Flagger analyses metrics before
+ * the traffic switch. The converted release analyses them after the switch, for the same duration.
  */
 const convertBlueGreenSteps = (analysis, webhookTypes) => {
     const durationMs = (readFieldNumber(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * readFlaggerIntervalMs(analysis);
     return [
         ...buildSelectorSwitchRows(analysis, durationMs, durationMs, hasApprovalGate(webhookTypes)),
         ...applyFieldMappings(analysis, [
-            ['iterations', buildConvertedRow, 'The steps.'],
-            [`${WEIGHT_FIELDS} match`, buildConvertedRow, 'Flagger also ignores this without a router.'],
+            ['iterations', buildConvertedFieldRow, 'The steps.'],
+            [`${WEIGHT_FIELDS} match`, buildConvertedFieldRow, 'Flagger also ignores this without a router.'],
         ]),
     ];
 };
 const convertRouterBasedSteps = (analysis, webhookTypes, provider) => {
     const iterations = readFieldNumber(analysis, 'iterations') ?? 0;
-    const { steps, rows } = iterations > 0 ? convertIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
+    const { steps, rows } = iterations > 0 ? convertFlaggerIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
     const gatedSteps = steps.map((step, index) => ({
         ...step,
         approval: webhookTypes.includes('confirm-traffic-increase') ||
@@ -1829,9 +1862,9 @@ const convertSessionAffinity = (affinity, provider) => {
     if (!isFieldSet(affinity))
         return [];
     if (!['istio', 'gatewayapi', ''].includes(provider))
-        return [buildConvertedRow(affinity, 'Flagger also ignores this with this provider.')];
+        return [buildConvertedFieldRow(affinity, 'Flagger also ignores this with this provider.')];
     const routerNote = provider === 'istio' ? '' : ' The plan checks that your router supports it.';
-    return [buildChangedRow(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
+    return [buildChangedBehaviourRow(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
 };
 const convertFlaggerSteps = (analysis, provider) => {
     const webhookTypes = listFieldItems(getSubfield(analysis, 'webhooks')).map((hook) => readFieldText(hook, 'type'));
@@ -1842,7 +1875,7 @@ const convertFlaggerSteps = (analysis, provider) => {
     else
         rows.push(...convertRouterBasedSteps(analysis, webhookTypes, provider));
     if (readFieldDuration(interval) !== null)
-        rows.push(buildConvertedRow(interval, '`interval`'));
+        rows.push(buildConvertedFieldRow(interval, '`interval`'));
     rows.push(...convertMirrorSettings(analysis, provider), ...convertSessionAffinity(getSubfield(analysis, 'sessionAffinity'), provider));
     return rows;
 };
@@ -1905,17 +1938,17 @@ const listThresholdFields = (metric) => [
     getSubfield(metric, 'thresholdRange', 'min'),
     getSubfield(metric, 'thresholdRange', 'max'),
 ].filter((field) => readFieldNumber(field) !== null);
-const convertCommonMetricFields = (metric, convertThreshold = (field) => buildConvertedRow(field, 'The threshold.')) => [
+const convertCommonMetricFields = (metric, convertThreshold = (field) => buildConvertedFieldRow(field, 'The threshold.')) => [
     ...listThresholdFields(metric).map(convertThreshold),
     ...applyFieldMappings(metric, [
         [
             'name templateRef.name templateRef.namespace templateRef.kind templateRef.apiVersion templateVariables',
-            buildConvertedRow,
+            buildConvertedFieldRow,
             '`metrics`',
         ],
         [
             'interval',
-            buildChangedRow,
+            buildChangedBehaviourRow,
             'Rates and ratios cover the time since the weight was set. Functions such as `increase` keep their range.',
         ],
     ]),
@@ -1928,13 +1961,13 @@ const convertRequestDurationMetric = (metric, preset, context) => {
     const histogram = getOwnProperty(HISTOGRAMS_BY_PRESET, preset);
     const limits = readMetricThresholds(metric);
     if (histogram === undefined || Object.keys(limits).length === 0)
-        return convertCommonMetricFields(metric, (field) => buildUnsupportedRow(field, 'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.'));
+        return convertCommonMetricFields(metric, (field) => buildUnsupportedFieldRow(field, 'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.'));
     const query = `histogram_quantile(0.99, sum by (le) (rate(${histogram}[{{window}}])))${histogram.includes('_seconds') ? ' * 1000' : ''}`;
     const metrics = [
         { name: DURATION_METRIC, language: 'promql', query, ...limits, unit: 'ms', ...buildMetricTimingConfig(context) },
     ];
     return [
-        buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', { metrics }),
+        buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', { metrics }),
         ...convertCommonMetricFields(metric),
     ];
 };
@@ -1949,12 +1982,12 @@ const convertBuiltInMetrics = (metrics, context) => {
     };
     const convertThreshold = (field) => {
         if (hasCeiling && readFieldNumber(field) === minSuccessRate)
-            return buildChangedRow(field, COMPARED_WITH_STABLE_NOTE);
-        return buildUnsupportedRow(field, "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.");
+            return buildChangedBehaviourRow(field, COMPARED_WITH_STABLE_NOTE);
+        return buildUnsupportedFieldRow(field, "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.");
     };
     const rows = [];
     for (const metric of metrics) {
-        rows.push(buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', config));
+        rows.push(buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', config));
         if (successMetrics.includes(metric))
             rows.push(...convertCommonMetricFields(metric, convertThreshold));
         else
@@ -1998,11 +2031,14 @@ const convertFlaggerPrometheusProvider = (provider) => [
     ...[getSubfield(provider, 'secretRef'), getSubfield(provider, 'headers')]
         .filter(isFieldSet)
         .map(buildPrometheusHeadersRow),
-    ...applyFieldMappings(provider, [['type', buildConvertedRow, '`prometheus`']]),
+    ...applyFieldMappings(provider, [['type', buildConvertedFieldRow, '`prometheus`']]),
     ...convertSkipTlsVerification(getSubfield(provider, 'insecureSkipVerify')),
 ];
 const isPrometheusProvider = (provider) => ['', 'prometheus'].includes(readFieldText(provider, 'type'));
-/** `holder` is the field that contains the query, either the MetricTemplate's `spec` or the metric itself. */
+/**
+ * Converts a custom Flagger metric for its metrics provider. `holder` is the field that contains the query: either the
+ * MetricTemplate's `spec` or the metric itself.
+ */
 const convertMetricByProvider = (metric, holder, context) => {
     if (readFieldText(holder, 'query') === '')
         return (0,units/* problem */.CC)('it has no query and is not a Flagger built-in');
@@ -2025,7 +2061,7 @@ const convertMetricByProvider = (metric, holder, context) => {
         return conversion;
     return (0,units.ok)([
         ...conversion.value,
-        ...applyFieldMappings(provider, [['type address secretRef', buildConvertedRow, 'The metrics provider.']]),
+        ...applyFieldMappings(provider, [['type address secretRef', buildConvertedFieldRow, 'The metrics provider.']]),
     ]);
 };
 const convertCustomMetric = (metric, context) => {
@@ -2062,11 +2098,11 @@ const convertFlaggerMetrics = (context) => {
         rows.push(convertPrometheusAddress(getSubfield(spec, 'metricsServer'), server));
     }
     else {
-        rows.push(...applyFieldMappings(spec, [['metricsServer', buildConvertedRow, 'No metric uses it.']]));
+        rows.push(...applyFieldMappings(spec, [['metricsServer', buildConvertedFieldRow, 'No metric uses it.']]));
     }
     const thresholdNote = 'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
-    rows.push(...applyFieldMappings(analysis, [['threshold', buildChangedRow, thresholdNote]]));
-    return metrics.length === 0 ? rows : withFallbackPreset(getSubfield(analysis, 'metrics'), rows, server);
+    rows.push(...applyFieldMappings(analysis, [['threshold', buildChangedBehaviourRow, thresholdNote]]));
+    return metrics.length === 0 ? rows : withFallbackMetricsPreset(getSubfield(analysis, 'metrics'), rows, server);
 };
 /**
  * An external metric's query has the form `NAMESPACE/NAME?labelSelector=…`. Source: flagger 1.44.0,
@@ -2085,7 +2121,7 @@ const convertExternalMetric = ({ name, field, query, limits, timingConfig }, con
     });
     const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...timingConfig }];
     const text = "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-    return validateConvertedMetric([buildChangedRow(field, text, { metrics })], conversionContext);
+    return validateConvertedMetric([buildChangedBehaviourRow(field, text, { metrics })], conversionContext);
 };
 
 // EXTERNAL MODULE: ./lib/model/load.js
@@ -2110,10 +2146,13 @@ const HEY_BOOLEAN_FLAGS = ['disable-keepalive', 'disable-compression', 'disable-
 const HEY_DEFAULT_WORKERS = 50;
 const HEY_DEFAULT_TIMEOUT_SECONDS = 20;
 const MAX_TIMEOUT_SECONDS = 30;
-/** This rate is used if the `hey` command has no rate limit. */
+/** The request rate for the `load` input if the converted `hey` command has no rate limit. */
 const FALLBACK_REQUESTS_PER_SECOND = 5;
 const SHELL_WORD_PATTERN = /(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+/g;
-/** Returns null if the command runs another tool, needs a shell, or has an unknown flag. */
+/**
+ * Parses a command line of the `hey` load generator. Returns null if it runs another tool, needs a shell, has an
+ * unknown flag, or lacks an `http:` URL.
+ */
 const parseHeyCommand = (command) => {
     const text = command.replaceAll('\\\n', ' ');
     const [tool, ...words] = (text.match(SHELL_WORD_PATTERN) ?? []).map((word) => word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
@@ -2136,8 +2175,8 @@ const getHeyHttpMethod = (hey) => getHeyFlagValue(hey, 'm').toUpperCase() || 'GE
 const listHeyHeaders = ({ flags }) => flags.filter(([name, value]) => ['H', 'A'].includes(name) && !/^host:/i.test(value)).map(([, value]) => value);
 const targetsServiceDirectly = ({ url }, spec) => [getApexServiceName(spec), `${getApexServiceName(spec)}-canary`].includes(url.hostname.split('.')[0] ?? '');
 /**
- * Rejects a `hey` command that `load` cannot express. URL parameters, bodies and headers can hold secrets, so they are
- * never printed.
+ * Reads a Flagger webhook's `hey` command, or returns the reason why the `load` input cannot express it. The reason
+ * never quotes URL parameters, bodies or headers, which can hold secrets.
  */
 const readConvertibleHeyCommand = (hook) => {
     const hey = parseHeyCommand(getWebhookCommand(hook));
@@ -2180,13 +2219,13 @@ const convertHeyCommandToLoad = (hook, hey, maxRate) => {
     if (hasHeaders)
         tasks.push('Create the secret `LOAD_HEADERS` with one `Name: value` per line.');
     if (tasks.length === 0)
-        return buildChangedRow(hook, text, config);
+        return buildChangedBehaviourRow(hook, text, config);
     return {
         ...buildManualStepRow(hook, [...tasks, text].join(' '), config),
         ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
     };
 };
-/** The converted load tests share the maximum request rate of `load` equally. */
+/** Converts Flagger's load test webhooks to the `load` input. They share its maximum request rate equally. */
 const convertLoadTestWebhooks = (hooks, provider) => {
     if (provider === 'knative')
         return hooks.map((hook) => buildManualStepRow(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'));
@@ -2212,8 +2251,8 @@ const WEBHOOK_MAPPINGS = {
     'confirm-rollout': [buildManualStepRow, APPROVAL_BEFORE_JOB_NOTE],
     'pre-rollout': [buildManualStepRow, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
     rollout: [buildManualStepRow, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
-    'confirm-traffic-increase': [buildChangedRow, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
-    'confirm-promotion': [buildChangedRow, GATE_WEBHOOK_NOTE],
+    'confirm-traffic-increase': [buildChangedBehaviourRow, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
+    'confirm-promotion': [buildChangedBehaviourRow, GATE_WEBHOOK_NOTE],
     'post-rollout': [
         buildManualStepRow,
         'Call it from a step after the release, using `if: always()` and the `status` output.',
@@ -2238,7 +2277,7 @@ const convertFlaggerWebhook = (hook, canaryService) => {
     if (host === canaryService && port === servicePort) {
         const checks = [{ path, ...(body === undefined ? {} : { body }) }];
         return [
-            buildChangedRow(hook, 'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.', { checks }),
+            buildChangedBehaviourRow(hook, 'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.', { checks }),
         ];
     }
     const mapping = getOwnProperty(WEBHOOK_MAPPINGS, type);
@@ -2274,13 +2313,13 @@ const convertFlaggerAlerts = (analysis, { sources }) => listFieldItems(getSubfie
     return [
         convertAlertProvider(getSubfield(spec, 'type'), readFieldText(spec, 'type')),
         ...applyFieldMappings(spec, [
-            ['address secretRef channel', buildConvertedRow, 'Not read. A repository secret holds the destination.'],
-            ['username', buildUnsupportedRow, "Messages use the webhook's own name."],
+            ['address secretRef channel', buildConvertedFieldRow, 'Not read. A repository secret holds the destination.'],
+            ['username', buildUnsupportedFieldRow, "Messages use the webhook's own name."],
             ['proxy', buildManualStepRow, 'Set `HTTPS_PROXY` on the job.'],
         ]),
         ...applyFieldMappings(alert, [
-            ['name providerRef', buildConvertedRow, 'See its AlertProvider.'],
-            ['severity', buildUnsupportedRow, 'Notifications cannot be filtered by severity.'],
+            ['name providerRef', buildConvertedFieldRow, 'See its AlertProvider.'],
+            ['severity', buildUnsupportedFieldRow, 'Notifications cannot be filtered by severity.'],
         ]),
     ];
 });
@@ -2288,7 +2327,7 @@ const convertFlaggerAlerts = (analysis, { sources }) => listFieldItems(getSubfie
 const SPEC_FIELD_MAPPINGS = [
     [
         'autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name',
-        buildConvertedRow,
+        buildConvertedFieldRow,
         'The autoscaler is discovered and held during the rollout.',
     ],
     [
@@ -2297,7 +2336,7 @@ const SPEC_FIELD_MAPPINGS = [
         "There is no primary with its own autoscaler. Before the cutover, copy these values to your autoscaler, adapted to the Deployment's pods.",
     ],
     ['upstreamRef', buildManualStepRow, "Add these settings to your Service's Upstream."],
-    ['revertOnDeletion', buildConvertedRow, 'Not needed, because nothing stays in the cluster.'],
+    ['revertOnDeletion', buildConvertedFieldRow, 'Not needed, because nothing stays in the cluster.'],
 ];
 const SERVICE_FIELD_MAPPINGS = [
     [
@@ -2312,17 +2351,17 @@ const SERVICE_FIELD_MAPPINGS = [
     ],
     [
         'primary canary unmanagedMetadata',
-        buildUnsupportedRow,
+        buildUnsupportedFieldRow,
         "There is no primary, and the canary's Service is a copy of yours.",
     ],
 ];
 const ANALYSIS_FIELD_MAPPINGS = [
     [
         'stepWeightPromotion',
-        buildChangedRow,
+        buildChangedBehaviourRow,
         'Traffic returns to the updated stable in two analysed steps, 20% and 100%.',
     ],
-    ['primaryReadyThreshold canaryReadyThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
+    ['primaryReadyThreshold canaryReadyThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
 ];
 /** Flagger's v1alpha3 API calls this field `canaryAnalysis` instead of `analysis`. */
 const getCanaryAnalysisField = (spec) => {
@@ -2334,8 +2373,8 @@ const convertBooleanField = (field, text, inputs = {}) => {
     if (!isFieldSet(field))
         return [];
     if (!isFieldTrue(field))
-        return [buildConvertedRow(field, 'Disabled.')];
-    return [{ ...buildChangedRow(field, text), inputs }];
+        return [buildConvertedFieldRow(field, 'Disabled.')];
+    return [{ ...buildChangedBehaviourRow(field, text), inputs }];
 };
 const convertCanarySpec = (spec, context) => {
     const target = getSubfield(spec, 'targetRef');
@@ -2415,7 +2454,7 @@ const listReferencedNamespaces = (canary) => {
         .filter((reference) => readFieldText(reference, 'name') !== '')
         .map((reference) => readFieldText(reference, 'namespace') || (canary.namespace ?? ''));
 };
-const flattenListedSources = (listings) => listings.flatMap(({ sources }) => sources);
+const flattenListedObjects = (listings) => listings.flatMap(({ sources }) => sources);
 const describeFailedListings = (listings) => {
     const skipped = [];
     for (const { resource, problem } of listings) {
@@ -2424,8 +2463,11 @@ const describeFailedListings = (listings) => {
     }
     return skipped;
 };
-/** Namespaces are read one at a time, because a cluster may have hundreds. */
-const readRelatedObjects = async (releases, routes, list) => {
+/**
+ * Reads the analysis templates, workloads and routes that the Canaries and Rollouts need. Namespaces are read one at a
+ * time, because a cluster may have hundreds.
+ */
+const readObjectsReferencedByReleases = async (releases, routes, list) => {
     const canaries = releases.filter((release) => isSourceOfKind(release, FLAGGER_CANARY_KIND));
     const rollouts = releases.filter((release) => isSourceOfKind(release, ARGO_ROLLOUT_KIND));
     const templates = [];
@@ -2447,14 +2489,14 @@ const readRelatedObjects = async (releases, routes, list) => {
     const controller = canaries.length > 0 ? await list([objects/* DEPLOYMENT */.uH], '', 'app.kubernetes.io/name=flagger') : [];
     const failedByNamespace = Map.groupBy(cutoverListings.filter(({ problem }) => problem !== null), ({ namespace }) => namespace);
     return {
-        sources: flattenListedSources([...templates, ...cutoverListings, ...controller]),
+        sources: flattenListedObjects([...templates, ...cutoverListings, ...controller]),
         skipped: describeFailedListings(templates),
         unlistedByNamespace: new Map([...failedByNamespace].map(([namespace, listings]) => [namespace, listings.map(({ resource }) => resource)])),
     };
 };
 /**
- * Reads the Canaries and Rollouts of a namespace, the templates that they refer to, and the objects that the cutover
- * script needs. An empty namespace means all namespaces. Secrets and ConfigMaps are never read.
+ * Reads a namespace's Canaries and Rollouts, the templates that they refer to, and the objects that the cutover script
+ * needs. If `namespace` is '', all namespaces are read. Secrets and ConfigMaps are never read.
  */
 const readMigrationSourcesFromCluster = async (cluster, namespace, routeKinds, signal) => {
     const routes = [...new Map(routeKinds.map((kind) => [formatKindWithGroup(kind), kind])).values()];
@@ -2472,11 +2514,11 @@ const readMigrationSourcesFromCluster = async (cluster, namespace, routeKinds, s
         return discovery;
     const list = createKindLister(cluster, new Map(kinds.map((kind, index) => [formatKindWithGroup(kind), discovery.value[index] ?? []])), signal);
     const releaseListings = await list(RELEASE_KINDS, namespace);
-    const releases = flattenListedSources(releaseListings);
+    const releases = flattenListedObjects(releaseListings);
     const [problem] = releaseListings.flatMap((listing) => listing.problem ?? []);
     if (releases.length === 0 && problem !== undefined)
         return problem;
-    const relatedObjects = await readRelatedObjects(releases, routes, list);
+    const relatedObjects = await readObjectsReferencedByReleases(releases, routes, list);
     return {
         kind: 'ok',
         value: {
@@ -2499,12 +2541,12 @@ var selecting = __webpack_require__(38602);
 
 
 const analysis_templates_ANALYSIS_FIELD_MAPPINGS = [
-    ['args', buildConvertedRow, 'Substituted into the metrics.'],
-    ['dryRun', buildConvertedRow, '`dry-run`'],
-    ['startingStep', buildChangedRow, 'Metrics are analysed from the first step.'],
+    ['args', buildConvertedFieldRow, 'Substituted into the metrics.'],
+    ['dryRun', buildConvertedFieldRow, '`dry-run`'],
+    ['startingStep', buildChangedBehaviourRow, 'Metrics are analysed from the first step.'],
     [
         'measurementRetention analysisRunMetadata',
-        buildUnsupportedRow,
+        buildUnsupportedFieldRow,
         'There is no AnalysisRun. Measurements appear in the report.',
     ],
 ];
@@ -2542,8 +2584,8 @@ const createArgumentSubstituter = (holders, rollout) => {
     });
 };
 /**
- * Accepts only literal text, `.`, `.*`, anchors and alternatives. Any other regex is not evaluated, because a pattern
- * from a file could backtrack forever.
+ * True if a regex has only literal text, `.`, `.*`, anchors and alternatives. Other patterns from a user's file are not
+ * evaluated, because they could backtrack forever.
  */
 const isSimpleRegex = (pattern) => /^[\w .^$|-]*$/.test(pattern.replaceAll('.*', ''));
 /**
@@ -2580,7 +2622,7 @@ const collectAnalysisMetrics = (analysis, { sources }) => {
                 rows.push(buildMissingReferenceRow(reference, kind.kind, name));
                 continue;
             }
-            rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedRow, '`metrics`']]));
+            rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedFieldRow, '`metrics`']]));
             // The outer loop also visits the added template, because it may refer to further templates.
             if (!holders.some(({ source }) => source === template))
                 holders.push(getSpecField(template));
@@ -2606,8 +2648,8 @@ const collectAnalysisMetrics = (analysis, { sources }) => {
     };
 };
 /**
- * Returns a metric's setting with its arguments substituted. Returns an empty string if the setting is missing or has
- * an unknown argument.
+ * Returns a field of an Argo AnalysisTemplate metric, with its arguments substituted. Returns an empty string if the
+ * field is missing or uses an unknown argument.
  */
 const readMetricSetting = ({ metric, substituteArguments }, ...path) => {
     const text = substituteArguments(getSubfield(metric, ...path));
@@ -2623,15 +2665,18 @@ const readMetricSetting = ({ metric, substituteArguments }, ...path) => {
 
 
 
-/** An analysis blocks its step until the last measurement of its slowest metric. */
+/**
+ * Computes how long an Argo Rollouts analysis blocks its step, which is until the last measurement of its slowest
+ * metric.
+ */
 const computeAnalysisDuration = (analysis, context) => Math.max(0, ...collectAnalysisMetrics(analysis, context).metrics.map((argoMetric) => {
     const intervalCount = Math.max(0, (parseFiniteNumber(readMetricSetting(argoMetric, 'count')) ?? 1) - 1);
     return ((parseDurationOrSeconds(readMetricSetting(argoMetric, 'initialDelay')) ?? 0) +
         intervalCount * (parseDurationOrSeconds(readMetricSetting(argoMetric, 'interval')) ?? 0));
 }));
 const isBackgroundAnalysis = (analysis) => getFieldKey(analysis) === 'analysis' && !analysis.path.includes('steps');
-/** True if Argo Rollouts starts this analysis only after the canary has already run at a lower weight without it. */
-const startsAfterFirstWeight = (analysis) => {
+/** True if Argo Rollouts starts this analysis only after the canary has already served traffic at an earlier weight. */
+const doesAnalysisStartAfterFirstWeight = (analysis) => {
     if (getFieldKey(analysis) !== 'analysis')
         return false;
     const index = isBackgroundAnalysis(analysis)
@@ -2644,9 +2689,11 @@ const startsAfterFirstWeight = (analysis) => {
         .map((step) => readFieldNumber(step, 'setWeight') || null);
     return new Set(weights.filter((weight) => weight !== null)).size > 1;
 };
-const buildLateAnalysisRows = (analysis) => {
+const buildDelayedAnalysisWarnings = (analysis) => {
     const text = 'Argo applied these thresholds only from a later step. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set `ignore-first`, or add `dry-run: true` to the metric.';
-    return startsAfterFirstWeight(analysis) ? [markRowAsRemark(buildManualStepRow(analysis, text))] : [];
+    return doesAnalysisStartAfterFirstWeight(analysis)
+        ? [markConversionRowAsRemark(buildManualStepRow(analysis, text))]
+        : [];
 };
 const analysis_timing_HOUR_MS = 60 * ONE_MINUTE_MS;
 /** Converts Argo's `failureLimit` to `failed-checks` or `failure-limit`, with a note on how the behaviour differs. */
@@ -2679,7 +2726,9 @@ const analysis_timing_buildMetricTimingConfig = (argoMetric) => {
         ...convertFailureLimit(argoMetric).config,
     };
 };
-const buildFailureLimitRows = (argoMetric) => applyFieldMappings(argoMetric.metric, [['failureLimit', buildChangedRow, convertFailureLimit(argoMetric).note]]);
+const buildFailureLimitRows = (argoMetric) => applyFieldMappings(argoMetric.metric, [
+    ['failureLimit', buildChangedBehaviourRow, convertFailureLimit(argoMetric).note],
+]);
 
 ;// CONCATENATED MODULE: ./lib/migrate/argo/canary-pods.js
 // Converts the Argo Rollouts settings for the number of canary pods, and for how long a failed canary is kept. Source:
@@ -2690,8 +2739,8 @@ const buildFailureLimitRows = (argoMetric) => applyFieldMappings(argoMetric.metr
 
 const SCALED_BY_WEIGHT_NOTE = 'The canary is scaled to match its weight.';
 /**
- * Returns the pod count of a `setCanaryScale` step. Returns null if the count follows the traffic weight, or is a
- * percentage of a `replicas` that the Rollout does not set.
+ * Returns the pod count of an Argo `setCanaryScale` step. Returns null if the count follows the traffic weight. Also
+ * returns null if the count is a percentage and the Rollout does not set `replicas`.
  */
 const computeCanaryScaleReplicas = (scale) => {
     const weightedReplicas = ((readFieldNumber(scale, 'weight') ?? 0) * (readFieldNumber(getSpecField(scale.source), 'replicas') ?? 0)) / 100;
@@ -2713,16 +2762,16 @@ const convertCanaryScaleSettings = (canary) => {
     const convertScaleStep = (scale) => {
         if (computeCanaryScaleReplicas(scale) === null) {
             if (isFieldSet(getSubfield(scale, 'matchTrafficWeight')))
-                return buildConvertedRow(scale, SCALED_BY_WEIGHT_NOTE);
-            return buildUnsupportedRow(scale, SCALED_BY_WEIGHT_NOTE);
+                return buildConvertedFieldRow(scale, SCALED_BY_WEIGHT_NOTE);
+            return buildUnsupportedFieldRow(scale, SCALED_BY_WEIGHT_NOTE);
         }
         if (isFixed && isFieldSet(getSubfield(scale, 'replicas')))
             return mapFieldToConfig(scale, config);
-        return buildChangedRow(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
+        return buildChangedBehaviourRow(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
     };
     const rows = scales.map(convertScaleStep);
     if (readFieldNumber(minPods) !== null)
-        rows.push(buildConvertedRow(minPods, `\`${key}\``, config));
+        rows.push(buildConvertedFieldRow(minPods, `\`${key}\``, config));
     return rows;
 };
 /**
@@ -2741,18 +2790,18 @@ const convertAbortScaleDownDelay = (delay) => {
         return [];
     if (delayMs > 0 && delayMs < MIN_HOLD_MS)
         return [
-            buildChangedRow(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
+            buildChangedBehaviourRow(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
         ];
     const hold = (0,durations/* formatDurationInput */.Y_)(Math.min(MAX_HOLD_MS, delayMs || MAX_HOLD_MS));
     const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a scheduled \`sweep\` after ${hold}. A manual abort deletes it at once.`;
-    return [buildChangedRow(delay, text, { 'on-failure': 'hold', hold })];
+    return [buildChangedBehaviourRow(delay, text, { 'on-failure': 'hold', hold })];
 };
 const convertPreviewReplicaCount = (count) => {
     const replicas = readFieldNumber(count);
     if (replicas === null)
         return [];
     if (replicas <= 0)
-        return [buildUnsupportedRow(count, 'At least one pod runs before the switch.')];
+        return [buildUnsupportedFieldRow(count, 'At least one pod runs before the switch.')];
     return [mapFieldToConfig(count, { 'canary-replicas': replicas })];
 };
 const convertArgoCanaryPodSettings = (strategy) => {
@@ -2763,9 +2812,11 @@ const convertArgoCanaryPodSettings = (strategy) => {
         return [...convertCanaryScaleSettings(strategy), ...holdRows];
     const unusedNote = 'Argo Rollouts also needs `trafficRouting` for this.';
     return [
-        ...listFieldItems(getSubfield(strategy, 'steps')).flatMap((step) => applyFieldMappings(step, [['setCanaryScale', buildUnsupportedRow, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`]])),
+        ...listFieldItems(getSubfield(strategy, 'steps')).flatMap((step) => applyFieldMappings(step, [
+            ['setCanaryScale', buildUnsupportedFieldRow, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`],
+        ])),
         ...applyFieldMappings(strategy, [
-            ['minPodsPerReplicaSet abortScaleDownDelaySeconds', buildConvertedRow, `Not needed. ${unusedNote}`],
+            ['minPodsPerReplicaSet abortScaleDownDelaySeconds', buildConvertedFieldRow, `Not needed. ${unusedNote}`],
         ]),
     ];
 };
@@ -2801,42 +2852,44 @@ const groupStepsByWeight = (parts, maxTrafficWeight, context) => {
 const convertPauseStep = (pause, isFirst, isKept) => {
     if (isIndefinitePause(pause)) {
         if (isKept)
-            return [markRowAsRemark(buildChangedRow(pause, APPROVAL_STEP_NOTE))];
+            return [markConversionRowAsRemark(buildChangedBehaviourRow(pause, APPROVAL_STEP_NOTE))];
         const advice = isFirst
             ? APPROVAL_BEFORE_JOB_NOTE
             : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
-        return [markRowAsRemark(buildManualStepRow(pause, advice))];
+        return [markConversionRowAsRemark(buildManualStepRow(pause, advice))];
     }
     const duration = getSubfield(pause, 'duration');
     if (readFieldDuration(duration) === null)
         return [];
     if (isKept)
-        return [buildConvertedRow(duration, '`interval`')];
-    return [buildUnsupportedRow(duration, 'The weight that this pause applied to has no step.')];
+        return [buildConvertedFieldRow(duration, '`interval`')];
+    return [buildUnsupportedFieldRow(duration, 'The weight that this pause applied to has no step.')];
 };
 const convertHeaderRouteStep = (part) => {
     const [match, ...otherMatches] = listFieldItems(getSubfield(part, 'match'));
     if (match === undefined)
-        return buildChangedRow(part, 'A preview lasts until the rollout ends.');
+        return buildChangedBehaviourRow(part, 'A preview lasts until the rollout ends.');
     const preview = otherMatches.length > 0
         ? null
-        : convertHeaderMatchToCohort(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
+        : convertHeaderMatcherToMatchInput(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
     if (preview === null)
         return buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
     const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
-    return buildChangedRow(part, text, { preview });
+    return buildChangedBehaviourRow(part, text, { preview });
 };
-const convertAuxiliaryStep = (part) => {
+const convertStepOtherThanWeightOrPause = (part) => {
     if (!isFieldSet(part))
         return [
             buildManualStepRow(part, 'This step is empty and had no effect. If the following lines belong to it, indent them further.'),
         ];
     switch (getFieldKey(part)) {
         case 'analysis':
-            return [markRowAsRemark(buildChangedRow(part, 'Its metrics are analysed in every step, not only this one.'))];
+            return [
+                markConversionRowAsRemark(buildChangedBehaviourRow(part, 'Its metrics are analysed in every step, not only this one.')),
+            ];
         case 'experiment':
             return [
-                buildUnsupportedRow(part, 'Experiments and their analyses are not converted. Every step compares the canary with stable instead.'),
+                buildUnsupportedFieldRow(part, 'Experiments and their analyses are not converted. Every step compares the canary with stable instead.'),
             ];
         case 'setHeaderRoute':
             return [convertHeaderRouteStep(part)];
@@ -2854,7 +2907,7 @@ const convertAuxiliaryStep = (part) => {
 };
 const convertArgoCanarySteps = (canary, context) => {
     const parts = listFieldItems(getSubfield(canary, 'steps')).flatMap(listChildFields);
-    const rows = parts.flatMap(convertAuxiliaryStep);
+    const rows = parts.flatMap(convertStepOtherThanWeightOrPause);
     const stages = groupStepsByWeight(parts, readFieldNumber(canary, 'trafficRouting', 'maxTrafficWeight') || 100, context);
     const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
     const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
@@ -2871,15 +2924,15 @@ const convertArgoCanarySteps = (canary, context) => {
             steps.push(stage);
         }
         else if (stage.approval) {
-            // If a weight that is left out of the converted steps required approval, the previous step requires it instead.
+            // If a dropped weight had an indefinite pause, the previous converted step requires approval instead.
             const previousStep = steps.pop();
             if (previousStep !== undefined)
                 steps.push({ ...previousStep, approval: true });
         }
         if (field !== null && isSkipped && weight < 100)
-            rows.push(buildChangedRow(field, 'Not converted, because no pause or analysis holds this weight.'));
+            rows.push(buildChangedBehaviourRow(field, 'Not converted, because no pause or analysis holds this weight.'));
         if (field !== null && !isSkipped && weightProblem !== null)
-            rows.push(buildUnsupportedRow(field, weightProblem));
+            rows.push(buildUnsupportedFieldRow(field, weightProblem));
         rows.push(...holds
             .filter((hold) => getFieldKey(hold) === 'pause')
             .flatMap((pause) => convertPauseStep(pause, steps.length === 0, isKept)));
@@ -2887,7 +2940,7 @@ const convertArgoCanarySteps = (canary, context) => {
     const weights = parts.filter((part) => getFieldKey(part) === 'setWeight' && readFieldNumber(part) !== null);
     return [
         ...rows,
-        ...weights.map((part) => buildConvertedRow(part, 'The weights.')),
+        ...weights.map((part) => buildConvertedFieldRow(part, 'The weights.')),
         ...convertStepsToConfigRows(getSubfield(canary, 'steps'), steps),
     ];
 };
@@ -2911,7 +2964,7 @@ const condition_NEGATED_OPERATORS = {
     '!=': '==',
 };
 /** Removes whitespace, type conversions and `default()` calls from a condition. */
-const normalizeCondition = (condition) => condition
+const normalizeArgoMetricCondition = (condition) => condition
     .replace(/\s(or|and)\s/g, (_, word) => (word === 'or' ? '||' : '&&'))
     .replace(/\s+/g, '')
     .replace(new RegExp(String.raw `default\((${RESULT_VALUE}),${NUMBER}\)`, 'g'), '$1')
@@ -2951,7 +3004,7 @@ const parseSeriesQuantifier = (condition, isFailureCondition) => {
 };
 /** Parses a success or failure condition into the range in which a measurement succeeds. */
 const parseArgoCondition = (condition, isFailureCondition) => {
-    const text = normalizeCondition(condition);
+    const text = normalizeArgoMetricCondition(condition);
     const terms = text.split(/\|\||&&/);
     const comparisons = terms
         .filter((term) => !condition_NO_DATA_GUARD_PATTERN.test(term))
@@ -2985,9 +3038,9 @@ const parseArgoCondition = (condition, isFailureCondition) => {
 
 
 const WEB_FIELD_MAPPINGS = [
-    ['method jsonPath', buildConvertedRow, '`query`'],
-    ['timeoutSeconds', buildUnsupportedRow, 'The request timeout is not configurable.'],
-    ['insecure', buildUnsupportedRow, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
+    ['method jsonPath', buildConvertedFieldRow, '`query`'],
+    ['timeoutSeconds', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
+    ['insecure', buildUnsupportedFieldRow, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
 ];
 const SERVICE_URL_PATTERN = /^http:\/\/([a-z0-9-]+)(?:\.(?:[a-z0-9-]+|\{\{namespace\}\})(?:\.svc[a-z.]*)?)?(?::(\d+))?(\/[\w./-]*)?$/;
 /**
@@ -2996,9 +3049,9 @@ const SERVICE_URL_PATTERN = /^http:\/\/([a-z0-9-]+)(?:\.(?:[a-z0-9-]+|\{\{namesp
 const EQUALITY_CONDITION_PATTERN = /^result((?:\.\w+)*)(?: *== *(?:true|["']([\w -]+)["']))?$/;
 const hasNonEmptyValue = (field) => readFieldText(field) !== '' || listChildFields(field).some(hasNonEmptyValue);
 /**
- * Converts the URL of an Argo Rollouts `web` metric to one that works for either version. For a URL that does not
- * address one of the Rollout's Services, returns null if any parameter's value is not a Service name, because that
- * value may be an API key.
+ * Converts the URL of an Argo Rollouts `web` metric to one that works for both canary and stable, or returns null.
+ * Outside the Rollout's Services, each query parameter must be a Service name, because any other value may be an API
+ * key.
  */
 const convertWebMetricUrl = (sourceUrl, { services, sharesOneService }) => {
     const [, service = '', port = '80', path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
@@ -3042,11 +3095,11 @@ const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
     const sourceUrl = readMetricSetting(argoMetric, 'provider', 'web', 'url');
     const [, service = '', , path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
     const conditions = applyFieldMappings(metric, [
-        ['successCondition failureCondition', buildConvertedRow, 'The threshold.'],
+        ['successCondition failureCondition', buildConvertedFieldRow, 'The threshold.'],
     ]);
     if (conditions.length === 0 && !argoMetric.isDryRun && conversionContext.names.services.includes(service)) {
         const text = 'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
-        return (0,units.ok)([buildChangedRow(metric, text, { checks: [{ path }] })]);
+        return (0,units.ok)([buildChangedBehaviourRow(metric, text, { checks: [{ path }] })]);
     }
     if (conditions.length === 0)
         return (0,units/* problem */.CC)("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
@@ -3067,7 +3120,7 @@ const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
     ];
     const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
     return validateConvertedMetric([
-        buildChangedRow(getSubfield(web, 'url'), text, { metrics }),
+        buildChangedBehaviourRow(getSubfield(web, 'url'), text, { metrics }),
         ...conditions,
         ...applyFieldMappings(web, WEB_FIELD_MAPPINGS),
     ], conversionContext);
@@ -3087,22 +3140,22 @@ const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
 
 // The metric fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const METRIC_FIELD_MAPPINGS = [
-    ['name', buildConvertedRow, '`metrics`'],
-    ['interval', buildConvertedRow, '`every` for a `query`. Counters are read continuously.'],
-    ['count', buildChangedRow, 'The metric is measured for the whole rollout, not a fixed number of times.'],
+    ['name', buildConvertedFieldRow, '`metrics`'],
+    ['interval', buildConvertedFieldRow, '`every` for a `query`. Counters are read continuously.'],
+    ['count', buildChangedBehaviourRow, 'The metric is measured for the whole rollout, not a fixed number of times.'],
     [
         'initialDelay',
-        buildChangedRow,
+        buildChangedBehaviourRow,
         "The metric is analysed from the canary's first requests. Set `ignore-first` if pods need to warm up.",
     ],
     [
         'consecutiveErrorLimit',
-        buildChangedRow,
+        buildChangedBehaviourRow,
         'Provider errors hold the step, and trigger a rollback after `no-data-timeout` (default 5m).',
     ],
     [
         'inconclusiveLimit consecutiveSuccessLimit',
-        buildUnsupportedRow,
+        buildUnsupportedFieldRow,
         'A measurement either passes or fails, and a step ends after its interval.',
     ],
 ];
@@ -3110,7 +3163,7 @@ const METRIC_FIELD_MAPPINGS = [
  * If both conditions are set, `successCondition` takes precedence, because Argo Rollouts continues automatically only
  * after a success.
  */
-const getPrimaryConditionField = (metric) => getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
+const getSuccessOrFailureConditionField = (metric) => getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
 const mergeMetricConditions = ({ metric, substituteArguments }) => {
     const conditions = [];
     for (const key of ['successCondition', 'failureCondition']) {
@@ -3139,17 +3192,17 @@ const mergeMetricConditions = ({ metric, substituteArguments }) => {
     return (0,units.ok)({ ...first.value, limits });
 };
 const buildMetricConditionRows = (metric, { isGuarded }) => {
-    const field = getPrimaryConditionField(metric);
+    const field = getSuccessOrFailureConditionField(metric);
     const rows = [];
     if (isGuarded) {
-        rows.push(buildChangedRow(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'));
+        rows.push(buildChangedBehaviourRow(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'));
     }
     else {
-        rows.push(buildConvertedRow(field, 'The threshold.'));
+        rows.push(buildConvertedFieldRow(field, 'The threshold.'));
     }
     if (getFieldKey(field) === 'successCondition') {
         const bothConditionsNote = 'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
-        rows.push(...applyFieldMappings(metric, [['failureCondition', buildChangedRow, bothConditionsNote]]));
+        rows.push(...applyFieldMappings(metric, [['failureCondition', buildChangedBehaviourRow, bothConditionsNote]]));
     }
     return rows;
 };
@@ -3176,15 +3229,15 @@ const convertArgoPrometheusProvider = (provider, argoMetric) => {
         rows.push({ ...buildManualStepRow(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
     }
     rows.push(...applyFieldMappings(provider, [
-        ['timeout', buildUnsupportedRow, 'The request timeout is not configurable.'],
-        ['rangeQuery', buildChangedRow, 'The action polls instant queries instead of running a range query.'],
+        ['timeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
+        ['rangeQuery', buildChangedBehaviourRow, 'The action polls instant queries instead of running a range query.'],
     ]), ...convertSkipTlsVerification(getSubfield(provider, 'insecure')));
     return rows;
 };
 const VENDOR_FIELD_MAPPINGS = [
-    ['query queries formula apiVersion address profile secretRef', buildConvertedRow, '`store`'],
-    ['interval aggregator', buildChangedRow, 'There is one measurement per minute.'],
-    ['timeout requestTimeout', buildUnsupportedRow, 'The request timeout is not configurable.'],
+    ['query queries formula apiVersion address profile secretRef', buildConvertedFieldRow, '`store`'],
+    ['interval aggregator', buildChangedBehaviourRow, 'There is one measurement per minute.'],
+    ['timeout requestTimeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
 ];
 /**
  * A Datadog metric may have named queries and a formula that combines them. The queries are substituted into the
@@ -3222,7 +3275,7 @@ const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext
         query: query.value,
         timingConfig: analysis_timing_buildMetricTimingConfig(argoMetric),
         isDryRun,
-        appliesAfterFirstWeight: startsAfterFirstWeight(argoMetric.analysis),
+        appliesAfterFirstWeight: doesAnalysisStartAfterFirstWeight(argoMetric.analysis),
     };
     const conditionRows = buildMetricConditionRows(metric, condition.value);
     if (type === 'prometheus') {
@@ -3236,7 +3289,7 @@ const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext
         return conversion;
     return (0,units.ok)([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS), ...conditionRows]);
 };
-const buildRowsForArgoMetric = (argoMetric, conversionContext) => {
+const convertAnalysisTemplateMetric = (argoMetric, conversionContext) => {
     const { metric } = argoMetric;
     const name = readFieldText(metric, 'name');
     const provider = listChildFields(getSubfield(metric, 'provider')).find(isFieldSet);
@@ -3255,21 +3308,21 @@ const buildRowsForArgoMetric = (argoMetric, conversionContext) => {
     return rows;
 };
 /**
- * Converts all analyses of an Argo Rollout. If no metric can be converted, `preset: auto` is added instead. The
- * analyses in `experiments` are never converted, so a Rollout that has only those gets the preset too.
+ * Converts all analyses of an Argo Rollout. If it has analyses but none of their metrics can be converted, `preset:
+ * auto` is added instead. That includes analyses in `experiments`, which are never converted.
  */
 const convertArgoAnalyses = (analyses, experiments, conversionContext) => {
     const rows = [];
     for (const analysis of analyses) {
         const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
-        const metricRows = collected.metrics.flatMap((argoMetric) => buildRowsForArgoMetric(argoMetric, conversionContext));
+        const metricRows = collected.metrics.flatMap((argoMetric) => convertAnalysisTemplateMetric(argoMetric, conversionContext));
         rows.push(...collected.rows, ...metricRows);
         const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
         if (hasLimits)
-            rows.push(...buildLateAnalysisRows(analysis));
+            rows.push(...buildDelayedAnalysisWarnings(analysis));
     }
     const [first] = [...analyses, ...experiments];
-    return first === undefined ? rows : withFallbackPreset(first, rows);
+    return first === undefined ? rows : withFallbackMetricsPreset(first, rows);
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/argo/traffic-routing.js
@@ -3308,19 +3361,23 @@ const PLUGIN_ROUTE_KINDS = {
 const ROUTE_DISCOVERY_NOTE = 'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
 const OTHER_NAMESPACE_NOTE = "The route must be in the Deployment's namespace.";
 const ROUTE_FIELD_MAPPINGS = [
-    ['routes rules', buildChangedRow, 'Every rule that points to the Service is split, not only these.'],
-    ['tlsRoutes tcpRoutes', buildUnsupportedRow, 'Only the `http` rules of a VirtualService are split.'],
-    ['useHeaderRoutes', buildConvertedRow, 'A preview is created for each route.'],
+    ['routes rules', buildChangedBehaviourRow, 'Every rule that points to the Service is split, not only these.'],
+    ['tlsRoutes tcpRoutes', buildUnsupportedFieldRow, 'Only the `http` rules of a VirtualService are split.'],
+    ['useHeaderRoutes', buildConvertedFieldRow, 'A preview is created for each route.'],
 ];
 const ROUTER_FIELD_MAPPINGS = [
     [
         'destinationRule',
-        buildChangedRow,
+        buildChangedBehaviourRow,
         'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
     ],
-    ['servicePort rootService', buildConvertedRow, 'Read from the route.'],
-    ['annotationPrefix', buildUnsupportedRow, 'The annotation prefix is not configurable.'],
-    ['stickinessConfig', buildUnsupportedRow, '`sticky` does not support ALB. Each request is routed independently.'],
+    ['servicePort rootService', buildConvertedFieldRow, 'Read from the route.'],
+    ['annotationPrefix', buildUnsupportedFieldRow, 'The annotation prefix is not configurable.'],
+    [
+        'stickinessConfig',
+        buildUnsupportedFieldRow,
+        '`sticky` does not support ALB. Each request is routed independently.',
+    ],
     [
         'additionalIngressAnnotations canaryIngressAnnotations',
         buildManualStepRow,
@@ -3333,7 +3390,7 @@ const convertRouteNamespace = (holder) => {
     if (!isFieldSet(namespace))
         return [];
     if (readFieldText(namespace) === holder.source.namespace)
-        return [buildConvertedRow(namespace, '`namespace`')];
+        return [buildConvertedFieldRow(namespace, '`namespace`')];
     return [buildManualStepRow(namespace, OTHER_NAMESPACE_NOTE)];
 };
 /**
@@ -3372,7 +3429,7 @@ const convertRouterSettings = (router, kinds) => {
         return [...routeRows, ...settingRows];
     if (getFieldKey(router) === 'smi')
         return [
-            markRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
+            markConversionRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
             ...settingRows,
         ];
     return [buildManualStepRow(router, ROUTE_DISCOVERY_NOTE)];
@@ -3391,8 +3448,8 @@ const convertArgoTrafficRouting = (routing) => {
     }
     rows.push(...applyFieldMappings(routing, [
         ['appMesh', buildManualStepRow, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
-        ['managedRoutes', buildConvertedRow, 'Preview rules are created and removed automatically.'],
-        ['maxTrafficWeight', buildConvertedRow, 'The weights, as percentages.'],
+        ['managedRoutes', buildConvertedFieldRow, 'Preview rules are created and removed automatically.'],
+        ['maxTrafficWeight', buildConvertedFieldRow, 'The weights, as percentages.'],
     ]));
     return rows;
 };
@@ -3413,11 +3470,11 @@ const MOVE_TO_DEPLOYMENT_NOTE = 'Move this to the Deployment that replaces the R
 // The Rollout's fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 const rollout_SPEC_FIELD_MAPPINGS = [
     ['replicas selector template minReadySeconds revisionHistoryLimit', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
-    ['workloadRef.scaleDown', buildConvertedRow, 'Not needed, because the Deployment runs the pods.'],
-    ['progressDeadlineAbort', buildChangedRow, 'Pods that are not ready in time always trigger a rollback.'],
-    ['paused', buildChangedRow, 'Use `command: pause` to pause a running rollout.'],
-    ['restartAt', buildUnsupportedRow, 'Use `kubectl rollout restart`.'],
-    ['analysis', buildUnsupportedRow, 'There is no AnalysisRun. Measurements appear in the report.'],
+    ['workloadRef.scaleDown', buildConvertedFieldRow, 'Not needed, because the Deployment runs the pods.'],
+    ['progressDeadlineAbort', buildChangedBehaviourRow, 'Pods that are not ready in time always trigger a rollback.'],
+    ['paused', buildChangedBehaviourRow, 'Use `command: pause` to pause a running rollout.'],
+    ['restartAt', buildUnsupportedFieldRow, 'Use `kubectl rollout restart`.'],
+    ['analysis', buildUnsupportedFieldRow, 'There is no AnalysisRun. Measurements appear in the report.'],
     [
         'strategy.type strategy.rollingUpdate',
         buildManualStepRow,
@@ -3426,14 +3483,14 @@ const rollout_SPEC_FIELD_MAPPINGS = [
 ];
 const STRATEGY_FIELD_MAPPINGS = [
     ['maxSurge maxUnavailable', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
-    ['antiAffinity', buildUnsupportedRow, 'No anti-affinity is added between canary and stable.'],
+    ['antiAffinity', buildUnsupportedFieldRow, 'No anti-affinity is added between canary and stable.'],
     [
         'canaryMetadata stableMetadata previewMetadata activeMetadata',
-        buildUnsupportedRow,
+        buildUnsupportedFieldRow,
         'Role-specific pod labels and annotations are not supported. Select by `{{pods}}` in queries.',
     ],
-    ['scaleDownDelayRevisionLimit', buildConvertedRow, 'Not needed, because older versions keep no pods.'],
-    ['replicaProgressThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
+    ['scaleDownDelayRevisionLimit', buildConvertedFieldRow, 'Not needed, because older versions keep no pods.'],
+    ['replicaProgressThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
     ['pingPong', buildManualStepRow, 'Stable has a single Service. Point the route at it, and set `service`.'],
     [
         'canaryService',
@@ -3455,10 +3512,10 @@ const convertCanaryStrategy = (canary, context) => {
     const dynamicStableScale = getSubfield(canary, 'dynamicStableScale');
     if (isFieldTrue(dynamicStableScale)) {
         const text = 'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
-        rows.push(buildChangedRow(dynamicStableScale, text, { 'promote-at': 'last-step' }));
+        rows.push(buildChangedBehaviourRow(dynamicStableScale, text, { 'promote-at': 'last-step' }));
     }
     else if (isFieldSet(dynamicStableScale)) {
-        rows.push(buildConvertedRow(dynamicStableScale, 'Disabled.'));
+        rows.push(buildConvertedFieldRow(dynamicStableScale, 'Disabled.'));
     }
     return rows;
 };
@@ -3476,13 +3533,15 @@ const convertBlueGreenStrategy = (blueGreen, context) => {
         rows.push(mapFieldToConfig(activeService, { service: readFieldText(activeService) }));
     rows.push(...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated));
     if (isGated)
-        rows.push(buildChangedRow(autoPromotion, APPROVAL_STEP_NOTE));
+        rows.push(buildChangedBehaviourRow(autoPromotion, APPROVAL_STEP_NOTE));
     else if (isFieldSet(autoPromotion))
-        rows.push(buildConvertedRow(autoPromotion, 'The steps.'));
-    rows.push(...applyFieldMappings(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedRow, 'The steps.']]));
+        rows.push(buildConvertedFieldRow(autoPromotion, 'The steps.'));
+    rows.push(...applyFieldMappings(blueGreen, [
+        ['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedFieldRow, 'The steps.'],
+    ]));
     const prePromotionAnalysis = getSubfield(blueGreen, 'prePromotionAnalysis');
     if (isFieldSet(prePromotionAnalysis)) {
-        rows.push(markRowAsRemark(buildManualStepRow(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
+        rows.push(markConversionRowAsRemark(buildManualStepRow(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
     }
     return rows;
 };
@@ -3490,9 +3549,9 @@ const convertRollbackWindow = (window) => {
     if (!isFieldSet(window))
         return [];
     if (!readFieldNumber(window, 'revisions'))
-        return [buildConvertedRow(window, 'Disabled.')];
+        return [buildConvertedFieldRow(window, 'Disabled.')];
     const text = 'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
-    return [{ ...buildChangedRow(window, text), isFastRollback: true }];
+    return [{ ...buildChangedBehaviourRow(window, text), isFastRollback: true }];
 };
 const getArgoStrategyField = (spec) => getSubfield(spec, 'strategy', isFieldSet(getSubfield(spec, 'strategy', 'blueGreen')) ? 'blueGreen' : 'canary');
 const getRolloutDeploymentName = (spec) => readFieldText(spec, 'workloadRef', 'name') || spec.source.name;
@@ -3597,17 +3656,16 @@ const buildBackendPatchOperations = (backend, { from, to, canary, canarySubset }
     return [guard, (0,json_patch/* buildAddOperation */.J9)(toFieldJsonPointer(field), (0,service_host/* replaceServiceInHost */.Xe)(readFieldText(field), to))];
 };
 /**
- * True if the backend is the only one in its route rule. If that backend is the canary, the user wrote the rule, and
- * removing the backend would leave the rule empty. Always false in an OpenShift Route's `alternateBackends`, because
- * the Route has another backend outside that list.
+ * True if the backend is the only one in its route rule, so that removing it would leave the rule empty. Always false
+ * in an OpenShift Route's `alternateBackends`, because the Route has another backend outside that list.
  */
 const isOnlyBackendOfRule = ({ source, path }) => path.at(-2) !== 'alternateBackends' &&
     listFieldItems(getSubfield(getRootField(source), ...path.slice(0, -1))).length === 1;
-const listRouteSources = ({ sources, catalogue }) => sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
+const listRouteObjectsToMigrate = ({ sources, catalogue }) => sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 /**
- * Builds the route patches for the cutover script, one backend at a time. The last backend comes first, so that the
- * other indexes stay valid. A patch never contains a whole route rule, because the rule's headers may be secrets and
- * would appear in the script.
+ * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.
+ * Backends are patched last to first, so that the indexes stay valid. A patch never contains a whole rule, because the
+ * rule's headers may be secrets.
  */
 const buildCutoverRoutePatches = (routes, rewrite) => routes.map((route) => ({
     route,
@@ -3618,8 +3676,8 @@ const buildCutoverRoutePatches = (routes, rewrite) => routes.map((route) => ({
 const selectNonEmptyRoutePatches = (routePatches) => routePatches.filter(({ operations }) => operations.length > 0);
 const buildRoutePatchCommands = (routePatches) => selectNonEmptyRoutePatches(routePatches).map(({ route, operations }) => formatKubectlPatch(route, operations));
 /**
- * Returns a note on why a Service must be kept, or null if no patched route refers to it. Annotations are searched too,
- * because an ALB Ingress has its backends there.
+ * Returns a note that a Service must be kept because a route still refers to it after patching, or null if none does.
+ * Annotations are searched too, because an ALB Ingress has its backends there.
  */
 const explainRemainingServiceReference = (routePatches, service) => {
     const referringPatch = routePatches.find(({ route, operations }) => {
@@ -3633,11 +3691,12 @@ const explainRemainingServiceReference = (routePatches, service) => {
     });
     if (referringPatch === undefined)
         return null;
-    return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceTitle(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+    return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceKindAndName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/cutover/argo-state.js
-// Finds the objects that a cutover from Argo Rollouts changes, and the conditions that make it unsafe.
+// Finds the objects that must change to replace an Argo Rollout with a Deployment (the cutover), and the conditions
+// that make this unsafe.
 
 
 
@@ -3704,7 +3763,7 @@ const findArgoCutoverBlocker = ({ rollout, deployment, sources, services, exclus
         (!exclusiveServices.includes(service) ||
             listChildFields(getSubfield(getSpecField(service), 'selector')).length === 1));
     if (overbroadService !== undefined)
-        return `Only Argo's hash limits \`${formatSourceTitle(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
+        return `Only Argo's hash limits \`${formatSourceKindAndName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
     if (hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0)
         return "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`.";
     return null;
@@ -3721,7 +3780,7 @@ const collectArgoCutoverState = (rollout, context) => {
     const stable = rule === null ? '' : (readFieldText(getSpecField(rule), 'host').split('.')[0] ?? '');
     const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
     // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
-    const routes = listRouteSources(context).filter((route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')));
+    const routes = listRouteObjectsToMigrate(context).filter((route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')));
     const routePatches = buildCutoverRoutePatches(routes, {
         from: stable,
         to: stable,
@@ -3730,7 +3789,7 @@ const collectArgoCutoverState = (rollout, context) => {
     });
     // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
     // example in another namespace, may still refer to the Service.
-    const isRouteRead = selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteSources(context).length;
+    const isRouteRead = selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteObjectsToMigrate(context).length;
     const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));
     const isUnusedCanaryService = (source) => isSourceOfKind(source, objects/* SERVICE */.YV) &&
         source.name === canary &&
@@ -3761,8 +3820,8 @@ const collectArgoCutoverState = (rollout, context) => {
 
 
 /**
- * The cutover script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not
- * written into the script.
+ * Builds the commands that create a Deployment from the Argo Rollout's pod template. They read the template when they
+ * run, because it may hold secrets and must not appear in the generated script.
  */
 const buildCreateDeploymentCommands = ({ rollout, deployment }) => {
     const spec = getSpecField(rollout);
@@ -3781,8 +3840,8 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }) => {
     const manifest = [
         `${formatKubectlPrefix(rollout)} create -f - <<EOF`,
         `{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "${deployment.name}"}, "spec": {"replicas": 0,`,
-        ` "selector": ${formatLiveValueLookup(rollout, 'spec.selector')},`,
-        ` "template": ${formatLiveValueLookup(rollout, 'spec.template')}}}`,
+        ` "selector": ${formatKubectlGetSubstitution(rollout, 'spec.selector')},`,
+        ` "template": ${formatKubectlGetSubstitution(rollout, 'spec.template')}}}`,
         'EOF',
     ];
     const commands = [manifest.join('\n')];
@@ -3794,24 +3853,24 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }) => {
  * The script waits until Argo Rollouts has observed the patch, because the controller would otherwise undo the
  * following commands.
  */
-const buildPatchAndWaitCommands = (rollout, operation) => [
+const buildPatchRolloutAndWaitCommands = (rollout, operation) => [
     formatKubectlPatch(rollout, [operation]),
-    formatKubectlCommand('wait', rollout, `--for=jsonpath='{.status.observedGeneration}'="${formatLiveValueLookup(rollout, 'metadata.generation')}"`, '--timeout=5m'),
+    formatKubectlCommand('wait', rollout, `--for=jsonpath='{.status.observedGeneration}'="${formatKubectlGetSubstitution(rollout, 'metadata.generation')}"`, '--timeout=5m'),
 ];
 const buildStartDeploymentCommands = (state) => {
     const { rollout, deployment, sources } = state;
     const isScaledDownByArgo = !['', 'never'].includes(readFieldText(getSpecField(rollout), 'workloadRef', 'scaleDown'));
-    const commands = [`replicas=${formatLiveValueLookup(rollout, 'status.replicas')}`];
+    const commands = [`replicas=${formatKubectlGetSubstitution(rollout, 'status.replicas')}`];
     if (!hasWorkloadRef(rollout))
         commands.push(...buildCreateDeploymentCommands(state));
     if (isScaledDownByArgo) {
-        commands.push(...buildPatchAndWaitCommands(rollout, (0,json_patch/* buildAddOperation */.J9)('/spec/workloadRef/scaleDown', 'never')));
+        commands.push(...buildPatchRolloutAndWaitCommands(rollout, (0,json_patch/* buildAddOperation */.J9)('/spec/workloadRef/scaleDown', 'never')));
     }
     commands.push(...findWorkloadAutoscalers(deployment, sources).map(buildPinAutoscalerCommand), ...buildScaleAndWaitCommands(deployment));
     return commands;
 };
 /** Builds the commands that remove Argo's hash label from the subsets of a DestinationRule. */
-const buildUnpinSubsetsCommands = (destinationRule) => {
+const buildRemoveSubsetHashLabelCommands = (destinationRule) => {
     const operations = [];
     for (const subset of listFieldItems(getSubfield(getSpecField(destinationRule), 'subsets'))) {
         const labels = getSubfield(subset, 'labels');
@@ -3821,22 +3880,22 @@ const buildUnpinSubsetsCommands = (destinationRule) => {
     }
     if (operations.length === 0)
         return [];
-    // The cutover script waits for the proxies to update. A proxy whose subset still selects Argo's hash label would not
-    // find any of the new Deployment's pods.
+    // The generated script waits for the proxies to update. A proxy whose subset still selects Argo's hash label would
+    // not find any of the new Deployment's pods.
     return [formatKubectlPatch(destinationRule, operations), DRAIN_COMMAND];
 };
 const buildDetachRolloutCommands = ({ rollout, services, destinationRule, routePatches, }) => {
     const labels = getStableMetadataLabels(rollout);
     const strategy = { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} };
-    const commands = [...buildPatchAndWaitCommands(rollout, (0,json_patch/* buildAddOperation */.J9)('/spec/strategy', strategy))];
+    const commands = [...buildPatchRolloutAndWaitCommands(rollout, (0,json_patch/* buildAddOperation */.J9)('/spec/strategy', strategy))];
     for (const service of services.filter(hasRolloutsHashSelector)) {
         commands.push(formatKubectlPatch(service, {
             metadata: { annotations: { [MANAGED_BY_ROLLOUTS_ANNOTATION]: null } },
             spec: { selector: { [ROLLOUTS_HASH_LABEL]: null } },
         }));
     }
-    // Owner references are removed from routes that the Rollout owns, such as a TrafficSplit. Such a route would
-    // otherwise be garbage-collected when the Rollout is deleted.
+    // Removes the owner references from routes that the Rollout owns, such as a TrafficSplit. They would otherwise be
+    // garbage-collected when the Rollout is deleted.
     for (const { route } of routePatches) {
         if (!isSourceOwnedBy(route, rollout))
             continue;
@@ -3844,7 +3903,7 @@ const buildDetachRolloutCommands = ({ rollout, services, destinationRule, routeP
     }
     commands.push(...buildRoutePatchCommands(routePatches));
     if (destinationRule !== null)
-        commands.push(...buildUnpinSubsetsCommands(destinationRule));
+        commands.push(...buildRemoveSubsetHashLabelCommands(destinationRule));
     return commands;
 };
 const buildDrainRolloutPodsCommands = ({ deployment, exclusiveServices }) => {
@@ -3861,11 +3920,11 @@ const buildDrainRolloutPodsCommands = ({ deployment, exclusiveServices }) => {
 const buildArgoCutoverSteps = (state) => {
     const { rollout, deployment, sources, exclusiveServices, routePatches, unusedServices } = state;
     const scaleTargetRef = { apiVersion: objects/* DEPLOYMENT */.uH.apiVersion, kind: objects/* DEPLOYMENT */.uH.kind, name: deployment.name };
-    const routeGuards = selectNonEmptyRoutePatches(routePatches).map(({ route }) => buildUnchangedGuardCommand(route, 'metadata.generation'));
+    const routeGuards = selectNonEmptyRoutePatches(routePatches).map(({ route }) => buildAssertObjectUnchangedCommand(route, 'metadata.generation'));
     return [
         {
             description: GUARD_STEP_DESCRIPTION,
-            commands: [buildUnchangedGuardCommand(rollout, 'status.phase', 'status.currentPodHash'), ...routeGuards],
+            commands: [buildAssertObjectUnchangedCommand(rollout, 'status.phase', 'status.currentPodHash'), ...routeGuards],
         },
         {
             description: "Start the Deployment with the Rollout's pod template and replica count.",
@@ -3913,7 +3972,7 @@ const planArgoCutover = (rollout, context) => {
     for (const service of services) {
         if (exclusiveServices.includes(service))
             continue;
-        before.push(`\`${formatSourceTitle(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`);
+        before.push(`\`${formatSourceKindAndName(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`);
     }
     const after = [];
     const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
@@ -3923,9 +3982,9 @@ const planArgoCutover = (rollout, context) => {
     }
     after.push(`In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`);
     for (const service of unusedServices)
-        after.push(`Remove \`${formatSourceTitle(service)}\` from your manifests.`);
+        after.push(`Remove \`${formatSourceKindAndName(service)}\` from your manifests.`);
     for (const source of [...routes, ...findWorkloadAutoscalers(rollout, state.sources)]) {
-        after.push(`Update \`${formatSourceTitle(source)}\` in your manifests to match the cluster.`);
+        after.push(`Update \`${formatSourceKindAndName(source)}\` in your manifests to match the cluster.`);
     }
     return (0,units.ok)({ before, steps: buildArgoCutoverSteps(state), after });
 };
@@ -3941,8 +4000,8 @@ const planArgoCutover = (rollout, context) => {
 
 const FLAGGER_FINALIZER = 'finalizer.flagger.app';
 /**
- * No cutover script is generated for these Flagger providers, because they select the pods of Flagger's primary
- * Deployment through their own resources instead of a Service.
+ * For these Flagger providers, `migrate` generates no script to switch away from Flagger. They select the pods of
+ * Flagger's primary Deployment through their own resources instead of a Service.
  */
 const PROVIDERS_WITHOUT_CUTOVER = ['appmesh', 'gloo', 'kuma', 'knative'];
 const NO_ROUTE_REASON = 'No route managed by Flagger was found. If Flagger runs without a router, set `provider: kubernetes` on the Canary, then rerun `migrate`.';
@@ -3954,22 +4013,21 @@ const findFlaggerCutoverBlocker = (canary, target, primary) => {
         return `A rollout is in progress (\`${readFieldText(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
     if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary))
         return null;
-    return `\`${formatSourceTitle(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
+    return `\`${formatSourceKindAndName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
-const listTrackedConfigs = (canary) => listChildFields(getSubfield(getRootField(canary), 'status', 'trackedConfigs')).map(getFieldKey);
-const toConfigObjectRef = ({ namespace }, key, suffix = '') => ({
+const listFlaggerTrackedConfigs = (canary) => listChildFields(getSubfield(getRootField(canary), 'status', 'trackedConfigs')).map(getFieldKey);
+const toConfigMapOrSecretRef = ({ namespace }, key, suffix = '') => ({
     type: key.startsWith('secret/') ? 'secret' : 'configmap',
     name: `${key.slice(key.indexOf('/') + 1)}${suffix}`,
     namespace,
 });
 /**
- * Builds a command that fails if a ConfigMap or Secret differs from Flagger's `-primary` copy of it. Checksums are
- * compared, because the cutover script prints each command with its expanded values and would otherwise print the
- * Secret's data.
+ * Builds a command that fails if a ConfigMap or Secret differs from Flagger's `-primary` copy of it. It compares
+ * checksums, because the script traces its commands and would otherwise print the Secret's data.
  */
 const buildChecksumCompareCommand = (canary, key) => {
-    const formatChecksumCommand = (suffix) => `"$({ ${formatKubectlCommand('get', toConfigObjectRef(canary, key, suffix), "-o jsonpath='{.data}'")} || echo unread${suffix}; } | cksum)"`;
+    const formatChecksumCommand = (suffix) => `"$({ ${formatKubectlCommand('get', toConfigMapOrSecretRef(canary, key, suffix), "-o jsonpath='{.data}'")} || echo unread${suffix}; } | cksum)"`;
     return `test ${formatChecksumCommand('')} = ${formatChecksumCommand('-primary')}`;
 };
 const buildDeleteCanaryCommands = (canary) => {
@@ -3982,7 +4040,10 @@ const buildDeleteCanaryCommands = (canary) => {
     commands.push(formatKubectlCommand('delete', canary, '--cascade=orphan'));
     return commands;
 };
-/** Points the primary's Services at the target Deployment. The two Deployments' selectors differ in one label. */
+/**
+ * Builds the commands that point the Services of Flagger's primary Deployment at the user's Deployment. The two
+ * Deployments' selectors differ in one label.
+ */
 const buildServiceSelectorPatches = ({ target, primary, sources }) => listChildFields(getSubfield(getSpecField(primary), 'selector', 'matchLabels')).flatMap((label) => {
     const selector = {
         [getFieldKey(label)]: readFieldText(getSpecField(target), 'selector', 'matchLabels', getFieldKey(label)),
@@ -3993,9 +4054,8 @@ const buildServiceSelectorPatches = ({ target, primary, sources }) => listChildF
         .map((service) => formatKubectlPatch(service, { spec: { selector } }));
 });
 /**
- * Builds the commands that copy Istio's `trafficPolicy` to a new DestinationRule for the apex Service, which clients
- * call. Flagger sets the policy only for Services that the route stops using after the cutover, so it would otherwise
- * be lost.
+ * Builds the commands that copy Istio's `trafficPolicy` to a new DestinationRule for the Service that clients call.
+ * Flagger sets the policy only for its `-primary` and `-canary` Services, which get no traffic once Flagger is removed.
  */
 const buildCopyTrafficPolicyCommands = ({ canary, sources }) => {
     const apex = getApexServiceName(getSpecField(canary));
@@ -4013,25 +4073,31 @@ const buildCopyTrafficPolicyCommands = ({ canary, sources }) => {
     };
     return [`${formatKubectlPrefix(canary)} create -f - <<'EOF'\n${JSON.stringify(copy)}\nEOF`];
 };
-/** A copied ConfigMap or Secret is kept if another Canary tracks it, because two primaries may share one copy. */
-const listUnsharedPrimaryConfigs = ({ canary, sources }) => {
+/**
+ * Lists the `-primary` copies of ConfigMaps and Secrets that Flagger made for this Canary only. A copy that another
+ * Canary tracks is left out, because both primary Deployments may use it.
+ */
+const listUnsharedFlaggerConfigCopies = ({ canary, sources }) => {
     const sharedConfigs = sources
         .filter((source) => source !== canary && isSourceOfKind(source, FLAGGER_CANARY_KIND))
-        .flatMap(listTrackedConfigs);
-    return listTrackedConfigs(canary)
+        .flatMap(listFlaggerTrackedConfigs);
+    return listFlaggerTrackedConfigs(canary)
         .filter((key) => !sharedConfigs.includes(key))
-        .map((key) => toConfigObjectRef(canary, key, '-primary'));
+        .map((key) => toConfigMapOrSecretRef(canary, key, '-primary'));
 };
 const buildFlaggerCutoverSteps = (state) => {
     const { canary, target, primary, sources, routePatches, unusedObjects } = state;
     const autoscalers = findWorkloadAutoscalers(target, sources);
     const primaryAutoscalers = findWorkloadAutoscalers(primary, sources).filter((autoscaler) => isSourceOwnedBy(autoscaler, canary));
-    const guards = [target, ...selectNonEmptyRoutePatches(routePatches).map(({ route }) => route)].map((source) => buildUnchangedGuardCommand(source, 'metadata.generation'));
+    const guards = [target, ...selectNonEmptyRoutePatches(routePatches).map(({ route }) => route)].map((source) => buildAssertObjectUnchangedCommand(source, 'metadata.generation'));
     return [
-        { description: GUARD_STEP_DESCRIPTION, commands: [buildUnchangedGuardCommand(canary, 'status.phase'), ...guards] },
+        {
+            description: GUARD_STEP_DESCRIPTION,
+            commands: [buildAssertObjectUnchangedCommand(canary, 'status.phase'), ...guards],
+        },
         {
             description: "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
-            commands: listTrackedConfigs(canary).map((key) => buildChecksumCompareCommand(canary, key)),
+            commands: listFlaggerTrackedConfigs(canary).map((key) => buildChecksumCompareCommand(canary, key)),
         },
         {
             description: 'Delete the Canary and orphan its objects. The primary keeps serving.',
@@ -4040,7 +4106,7 @@ const buildFlaggerCutoverSteps = (state) => {
         {
             description: "Scale your Deployment to the primary's replica count.",
             commands: [
-                `replicas=${formatLiveValueLookup(primary, 'spec.replicas')}`,
+                `replicas=${formatKubectlGetSubstitution(primary, 'spec.replicas')}`,
                 ...autoscalers.map(buildPinAutoscalerCommand),
                 ...buildScaleAndWaitCommands(target),
             ],
@@ -4056,7 +4122,7 @@ const buildFlaggerCutoverSteps = (state) => {
         },
         {
             description: "Delete Flagger's objects, which no longer get traffic.",
-            commands: [...unusedObjects, ...primaryAutoscalers, primary, ...listUnsharedPrimaryConfigs(state)].map((source) => formatKubectlCommand('delete', source)),
+            commands: [...unusedObjects, ...primaryAutoscalers, primary, ...listUnsharedFlaggerConfigCopies(state)].map((source) => formatKubectlCommand('delete', source)),
         },
         {
             description: "Re-enable your autoscaler with the primary's replica range.",
@@ -4086,9 +4152,10 @@ const planFlaggerCutover = (canary, context, provider) => {
         canary: `${getApexServiceName(spec)}-canary`,
     };
     // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
-    const canaryRoutes = listRouteSources(context).filter((route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type));
-    const routePatches = buildCutoverRoutePatches(listRouteSources(context).filter((route) => !canaryRoutes.includes(route)), rerouting);
-    // If no route was found, requests may reach the primary by an unknown path, so a cutover is unsafe.
+    const canaryRoutes = listRouteObjectsToMigrate(context).filter((route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type));
+    const routePatches = buildCutoverRoutePatches(listRouteObjectsToMigrate(context).filter((route) => !canaryRoutes.includes(route)), rerouting);
+    // If no route was found, requests may reach Flagger's primary Deployment by an unknown path, so replacing it is
+    // unsafe.
     if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(routePatches).length === 0)
         return (0,units/* problem */.CC)(NO_ROUTE_REASON);
     const services = [rerouting.canary, rerouting.from].filter((name) => name !== rerouting.to);
@@ -4099,7 +4166,7 @@ const planFlaggerCutover = (canary, context, provider) => {
     ];
     const keptObjects = sources.filter((source) => isSourceOwnedBy(source, canary) &&
         !unusedObjects.includes(source) &&
-        (isSourceOfKind(source, objects/* SERVICE */.YV) || listRouteSources(context).includes(source)));
+        (isSourceOfKind(source, objects/* SERVICE */.YV) || listRouteObjectsToMigrate(context).includes(source)));
     return (0,units.ok)({
         before: [
             ...buildSuspendSyncNotes([canary, target]),
@@ -4109,7 +4176,7 @@ const planFlaggerCutover = (canary, context, provider) => {
         after: [
             ...services.flatMap((name) => explainRemainingServiceReference(routePatches, name) ?? []),
             'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
-            ...keptObjects.map((source) => `Add \`${formatSourceTitle(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`),
+            ...keptObjects.map((source) => `Add \`${formatSourceKindAndName(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`),
         ],
     });
 };
@@ -4122,14 +4189,15 @@ const planFlaggerCutover = (canary, context, provider) => {
 
 
 
-// These inputs are defined in Azure/k8s-deploy 4fa6d56, action.yml.
+// The inputs of Azure/k8s-deploy, each with its note for the migration report. Source: Azure/k8s-deploy 4fa6d56,
+// action.yml.
 const INPUT_MAPPINGS = [
-    ['action strategy', buildConvertedRow, 'The steps.'],
-    ['token', buildConvertedRow, "`github-token` defaults to the job's token."],
+    ['action strategy', buildConvertedFieldRow, 'The steps.'],
+    ['token', buildConvertedFieldRow, "`github-token` defaults to the job's token."],
     ['imagepullsecrets', buildManualStepRow, 'Add them to the manifest as `imagePullSecrets`.'],
     [
         'baseline-and-canary-replicas',
-        buildChangedRow,
+        buildChangedBehaviourRow,
         'There is no baseline. The canary is compared with stable, and scaled to match its weight.',
     ],
     ['traffic-split-annotations', buildManualStepRow, 'Add them to the TrafficSplit in your manifests.'],
@@ -4142,7 +4210,7 @@ const INPUT_MAPPINGS = [
     ['force server-side', buildManualStepRow, 'Pass this to the `kubectl apply` step for your other objects.'],
     [
         'annotate-resources annotate-namespace pull-images',
-        buildUnsupportedRow,
+        buildUnsupportedFieldRow,
         'The action leaves no run annotations on objects.',
     ],
     [
@@ -4151,7 +4219,7 @@ const INPUT_MAPPINGS = [
         'Commands are not tunnelled through Azure. The runner must be able to reach the API server.',
     ],
     ['skip-tls-verify', buildManualStepRow, 'TLS verification is configured in the kubeconfig.'],
-    ['kubectl-version', buildConvertedRow, 'Not needed, because the action does not run kubectl.'],
+    ['kubectl-version', buildConvertedFieldRow, 'Not needed, because the action does not run kubectl.'],
 ];
 /**
  * Reads a step's input with `env` expressions substituted, because the generated workflow does not define those
@@ -4175,7 +4243,7 @@ const buildStepInputRow = (field, name, value) => {
     const inputs = { [name]: value };
     const isComputedByWorkflow = /\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value);
     if (!isComputedByWorkflow)
-        return { ...buildConvertedRow(field, `\`${name}\``), inputs };
+        return { ...buildConvertedFieldRow(field, `\`${name}\``), inputs };
     const text = `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`;
     return { ...buildManualStepRow(field, text), inputs };
 };
@@ -4200,7 +4268,7 @@ const convertImagesInput = (deployStep, deployment) => {
     const unmatchedImage = images.find((image) => deployment === null || (0,image_name/* stripImageTagAndDigest */.VL)(image).includes('${{'));
     if (unmatchedImage === undefined)
         return [
-            buildChangedRow(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
+            buildChangedBehaviourRow(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
         ];
     return [
         buildStepInputRow(field, 'image', unmatchedImage),
@@ -4244,7 +4312,7 @@ const listJobWithDependencies = (job) => {
     return [...names].map(getJobField).filter(isFieldSet);
 };
 /** Lists the GitHub environments of the jobs between two steps. Each of them may require a reviewer's approval. */
-const listEnvironmentsBetweenSteps = (previous, next) => {
+const listGitHubEnvironmentsBetweenSteps = (previous, next) => {
     const earlierJobs = listJobWithDependencies(previous.job).map(getFieldKey);
     return listJobWithDependencies(next.job)
         .filter((job) => !earlierJobs.includes(getFieldKey(job)))
@@ -4264,14 +4332,16 @@ const convertStrategyToSteps = (first, deploySteps) => {
             continue;
         const percentage = parseFiniteNumber(readDeployStepInput(deployStep, 'percentage'));
         if (percentage) {
-            rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedRow, 'The weights.']]));
+            rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedFieldRow, 'The weights.']]));
         }
         else {
-            rows.push(buildChangedRow(getSubfield(deployStep.step, 'with', 'percentage'), 'The percentage is not a literal number, so the first step uses 5%.'));
+            rows.push(buildChangedBehaviourRow(getSubfield(deployStep.step, 'with', 'percentage'), 'The percentage is not a literal number, so the first step uses 5%.'));
         }
         const next = forwardSteps[index + 1];
-        const gates = next === undefined ? [getSubfield(deployStep.step, 'uses')] : listEnvironmentsBetweenSteps(deployStep, next);
-        rows.push(...gates.map((gate) => buildChangedRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
+        const gates = next === undefined
+            ? [getSubfield(deployStep.step, 'uses')]
+            : listGitHubEnvironmentsBetweenSteps(deployStep, next);
+        rows.push(...gates.map((gate) => buildChangedBehaviourRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
         canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, approval: gates.length > 0 });
     }
     const steps = canarySteps.filter(({ weight }, index) => weight < 100 && weight !== canarySteps[index + 1]?.weight);
@@ -4283,7 +4353,7 @@ const convertTrafficSplitMethod = (deployStep) => {
     const field = getSubfield(deployStep.step, 'with', 'traffic-split-method');
     if (readDeployStepInput(deployStep, 'strategy').toLowerCase() !== 'canary')
         return applyFieldMappings(getSubfield(deployStep.step, 'with'), [
-            ['traffic-split-method percentage', buildConvertedRow, 'Not used with this strategy.'],
+            ['traffic-split-method percentage', buildConvertedFieldRow, 'Not used with this strategy.'],
         ]);
     if (readDeployStepInput(deployStep, 'traffic-split-method').toLowerCase() !== 'smi')
         return [buildReplicaSplitRow(field)];
@@ -4302,7 +4372,7 @@ const convertTimeoutInput = (timeout) => {
 const convertDeployStep = (deployStep, deployment) => {
     if (getDeployStepAction(deployStep) !== 'deploy')
         return [
-            buildChangedRow(deployStep.step, 'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.'),
+            buildChangedBehaviourRow(deployStep.step, 'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.'),
         ];
     const inputs = getSubfield(deployStep.step, 'with');
     return [
@@ -4311,7 +4381,7 @@ const convertDeployStep = (deployStep, deployment) => {
         ...convertTimeoutInput(getSubfield(inputs, 'timeout')),
         ...applyFieldMappings(inputs, INPUT_MAPPINGS),
         ...applyFieldMappings(deployStep.step, [
-            ['uses name id', buildConvertedRow, 'The new step.'],
+            ['uses name id', buildConvertedFieldRow, 'The new step.'],
             ['if env continue-on-error timeout-minutes', buildManualStepRow, 'Copy this to the new step.'],
         ]),
     ];
@@ -4321,12 +4391,12 @@ const convertDeployStepsOfRelease = (first, deploySteps, deployment) => {
     const rows = [
         ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, deployment)),
         ...convertStrategyToSteps(first, deploySteps),
-        markRowAsRemark(buildManualStepRow(first.step, workflowNote)),
+        markConversionRowAsRemark(buildManualStepRow(first.step, workflowNote)),
     ];
     return [...rows, ...deploySteps.flatMap(({ step }) => buildUnrecognisedFieldRows(step, rows))];
 };
 /** A k8s-deploy step belongs to an earlier release if it promotes or rejects that release, or raises its percentage. */
-const continuesSameRelease = (deployStep, [first, ...others]) => {
+const isDeployStepOfSameRelease = (deployStep, [first, ...others]) => {
     if (first === undefined || readDeployStepInput(deployStep, 'namespace') !== readDeployStepInput(first, 'namespace'))
         return false;
     if (getDeployStepAction(deployStep) !== 'deploy')
@@ -4347,7 +4417,7 @@ const convertK8sDeployWorkflow = (source, context) => {
         .filter(({ step }) => /^azure\/k8s-deploy@/i.test(readFieldText(step, 'uses')));
     const groups = [];
     for (const deployStep of deploySteps) {
-        const matchingGroups = groups.filter((group) => continuesSameRelease(deployStep, group));
+        const matchingGroups = groups.filter((group) => isDeployStepOfSameRelease(deployStep, group));
         const group = matchingGroups.findLast(([first]) => readDeployStepInput(first, 'manifests') === readDeployStepInput(deployStep, 'manifests')) ?? matchingGroups.at(-1);
         if (group === undefined)
             groups.push([deployStep]);
@@ -4373,9 +4443,9 @@ const convertK8sDeployWorkflow = (source, context) => {
 // The Rollout's fields are defined in openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go. `objectRef` and `weight`
 // are from v1alpha1.
 const kruise_STRATEGY_FIELD_MAPPINGS = [
-    ['enableExtraWorkloadForCanary', buildConvertedRow, 'The canary always has its own Deployment.'],
-    ['failureThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
-    ['patchPodTemplateMetadata', buildUnsupportedRow, 'Role-specific pod labels and annotations are not supported.'],
+    ['enableExtraWorkloadForCanary', buildConvertedFieldRow, 'The canary always has its own Deployment.'],
+    ['failureThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
+    ['patchPodTemplateMetadata', buildUnsupportedFieldRow, 'Role-specific pod labels and annotations are not supported.'],
 ];
 const convertKruiseRouteName = (field, kind) => {
     const name = readFieldText(field);
@@ -4384,10 +4454,10 @@ const convertKruiseRouteName = (field, kind) => {
 const convertCustomNetworkRef = (networkRef) => {
     const kind = readFieldText(networkRef, 'kind');
     if (kind === 'DestinationRule')
-        return [buildConvertedRow(networkRef, 'Copied for the canary.')];
+        return [buildConvertedFieldRow(networkRef, 'Copied for the canary.')];
     return [
         ...convertKruiseRouteName(getSubfield(networkRef, 'name'), kind.toLowerCase()),
-        ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedRow, '`route`']]),
+        ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedFieldRow, '`route`']]),
     ];
 };
 const convertKruiseTrafficRouting = (routing) => {
@@ -4395,28 +4465,28 @@ const convertKruiseTrafficRouting = (routing) => {
     return [
         mapFieldToConfig(getSubfield(routing, 'service'), { service: readFieldText(routing, 'service') }),
         ...convertKruiseRouteName(getSubfield(ingress, 'name'), readFieldText(ingress, 'classType') || 'nginx'),
-        ...applyFieldMappings(ingress, [['classType', buildConvertedRow, '`route`']]),
+        ...applyFieldMappings(ingress, [['classType', buildConvertedFieldRow, '`route`']]),
         ...convertKruiseRouteName(getSubfield(routing, 'gateway', 'httpRouteName'), 'httproute'),
         ...listFieldItems(getSubfield(routing, 'customNetworkRefs')).flatMap(convertCustomNetworkRef),
         ...applyFieldMappings(routing, [
-            ['gracePeriodSeconds', buildChangedRow, 'Each weight is verified as far as the router allows.'],
+            ['gracePeriodSeconds', buildChangedBehaviourRow, 'Each weight is verified as far as the router allows.'],
         ]),
     ];
 };
 /**
- * Converts a Kruise Rollout's match condition to a value for the `match` input. Returns null unless the condition
- * consists of one exact header.
+ * Converts a Kruise Rollout's match condition to a value for the `match` input. Returns null unless the condition is an
+ * exact match on a single header.
  */
-const convertKruiseMatchToCohort = (condition) => {
+const convertKruiseMatchToMatchInput = (condition) => {
     const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
     if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length !== 1)
         return null;
     if (!['', 'Exact'].includes(readFieldText(header, 'type')))
         return null;
-    return formatCohortIfValid('header', readFieldText(header, 'name'), readFieldText(header, 'value'));
+    return formatHeaderOrCookieMatch('header', readFieldText(header, 'name'), readFieldText(header, 'value'));
 };
 const convertKruiseMatch = (condition, isFirstOfSeveralSteps) => {
-    const match = isFirstOfSeveralSteps ? convertKruiseMatchToCohort(condition) : null;
+    const match = isFirstOfSeveralSteps ? convertKruiseMatchToMatchInput(condition) : null;
     if (match !== null)
         return mapFieldToConfig(condition, { match });
     return buildManualStepRow(condition, `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`);
@@ -4436,25 +4506,25 @@ const convertKruiseSteps = (stepsField, splitsByReplicas) => {
         const hasCohort = matchRows.some(({ status }) => status === 'carried');
         const weight = hasCohort ? 0 : readKruiseStepWeight(step);
         if (weight === null || weight === steps.at(-1)?.weight) {
-            rows.push(buildUnsupportedRow(step, 'Not converted, because it sets no new weight.'));
+            rows.push(buildUnsupportedFieldRow(step, 'Not converted, because it sets no new weight.'));
             continue;
         }
         const weightProblem = findStepWeightProblem(weight, steps, splitsByReplicas);
         if (weightProblem !== null) {
-            rows.push(buildUnsupportedRow(step, weightProblem));
+            rows.push(buildUnsupportedFieldRow(step, weightProblem));
             continue;
         }
         const duration = readFieldDuration(step, 'pause', 'duration');
         steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
         rows.push(...matchRows);
         if (duration === null)
-            rows.push(buildChangedRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE));
+            rows.push(buildChangedBehaviourRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE));
         else
-            rows.push(buildConvertedRow(getSubfield(step, 'pause', 'duration'), '`interval`'));
+            rows.push(buildConvertedFieldRow(getSubfield(step, 'pause', 'duration'), '`interval`'));
         rows.push(...applyFieldMappings(step, [
-            ['traffic weight', buildConvertedRow, 'The weights.'],
-            ['replicas', buildChangedRow, 'The canary is scaled to match its weight.'],
-            ['requestHeaderModifier', buildUnsupportedRow, 'Request headers cannot be modified for the canary.'],
+            ['traffic weight', buildConvertedFieldRow, 'The weights.'],
+            ['replicas', buildChangedBehaviourRow, 'The canary is scaled to match its weight.'],
+            ['requestHeaderModifier', buildUnsupportedFieldRow, 'Request headers cannot be modified for the canary.'],
         ]));
     }
     return [...rows, ...convertStepsToConfigRows(stepsField, steps)];
@@ -4476,7 +4546,7 @@ const convertKruiseSpec = (spec, context) => {
     else
         rows.push(...listFieldItems(routings).flatMap(convertKruiseTrafficRouting));
     rows.push(...convertKruiseSteps(getSubfield(strategy, 'steps'), splitsByReplicas), ...applyFieldMappings(strategy, kruise_STRATEGY_FIELD_MAPPINGS), ...applyFieldMappings(spec, [
-        ['disabled strategy.paused', buildChangedRow, 'Disable the workflow, or send `command: pause`.'],
+        ['disabled strategy.paused', buildChangedBehaviourRow, 'Disable the workflow, or send `command: pause`.'],
     ]));
     return rows;
 };
@@ -4563,7 +4633,7 @@ const convertSourceToReleases = (source, context) => {
     return source.type === WORKFLOW_SOURCE_TYPE ? convertK8sDeployWorkflow(source, context) : [];
 };
 const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
-/** Adds rows for the unrecognised fields of every object that is part of the release. */
+/** Adds a row to the migration report for each unrecognised field of the release's Kubernetes objects. */
 const withUnrecognisedFieldRows = (rows) => [
     ...rows,
     ...[...new Set(rows.map(({ field }) => field.source))]
@@ -4572,7 +4642,7 @@ const withUnrecognisedFieldRows = (rows) => [
         .filter((field) => !NON_SETTING_KEYS.includes(getFieldKey(field)))
         .flatMap((field) => buildUnrecognisedFieldRows(field, rows)),
 ];
-const planCutover = (source, context, { unlistedByNamespace }) => {
+const planCutoverFromController = (source, context, { unlistedByNamespace }) => {
     if (source.file !== null || !isSourceOfKind(source, FLAGGER_CANARY_KIND, ARGO_ROLLOUT_KIND))
         return null;
     const unlistedResources = unlistedByNamespace?.get(source.namespace ?? '') ?? [];
@@ -4605,12 +4675,12 @@ const listUnusedSources = (sources, releases) => {
             continue;
         unusedSources.push({
             place: formatFieldLocation(getRootField(source)),
-            why: `\`${formatSourceTitle(source)}\` ${why}`,
+            why: `\`${formatSourceKindAndName(source)}\` ${why}`,
         });
     }
     return unusedSources;
 };
-const getReleaseName = ({ rows, field }) => String(mergeRowsIntoConfig(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
+const getReleaseName = ({ rows, field }) => String(mergeConversionRowsIntoConfig(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
 const isReleaseRequested = (release, { deployment, namespace }) => {
     const { source } = release.field;
     const isInNamespace = namespace === null || (source.namespace ?? namespace) === namespace;
@@ -4625,7 +4695,7 @@ const convertAllReleases = (migrationSources, request) => {
         .map((release) => ({
         ...release,
         name: getReleaseName(release),
-        ...mergeAndValidateRows(release.rows, request.catalogue),
+        ...mergeAndValidateConvertedSettings(release.rows, request.catalogue),
     }));
     const convertibleReleases = validatedReleases.filter(({ settings }) => settings !== null);
     const migrations = validatedReleases.map((release) => {
@@ -4643,7 +4713,7 @@ const convertAllReleases = (migrationSources, request) => {
             name,
             rows: withUnrecognisedFieldRows(rows),
             files: buildMigrationFiles(settings.config, settings.inputs, naming, rows.some((row) => row.isFastRollback)),
-            cutover: planCutover(release.field.source, context, migrationSources),
+            cutover: planCutoverFromController(release.field.source, context, migrationSources),
         };
     });
     const skipped = [...migrationSources.skipped];
@@ -4718,7 +4788,7 @@ const listWorkspaceYamlFiles = (workspace, folder) => {
 const CLUSTER_SOURCE = 'cluster';
 /** The size limit for a file to migrate allows for the `helm template` output of a whole platform. */
 const MAX_SOURCE_FILE_KIB = 16_384;
-const buildSourceNotFoundFinding = (message) => (0,position/* createConfigFinding */.At)('migrate-source-not-found', (0,position/* getInputPosition */.u$)('from'), message);
+const buildSourceNotFoundFinding = (message) => (0,position/* createConfigFinding */.At)('migrate-source-not-found', (0,position/* buildWholeInputPosition */.V0)('from'), message);
 const resolveMigrationFiles = (workspace, inputPath) => {
     const relativePath = inputPath === workspace ? '.' : (0,configure/* toWorkspaceRelativePath */.oW)(inputPath, workspace) || '.';
     if (relativePath === CLUSTER_SOURCE)
@@ -4772,9 +4842,9 @@ const connectAndReadMigrationSources = async (run, settings, namespace) => {
     if (sources.kind === 'ok')
         return (0,units.ok)(sources.value);
     if (sources.kind !== 'forbidden')
-        return (0,units/* problem */.CC)((0,rejection/* buildRejection */.U6)('cluster-unreachable', sources.message));
+        return (0,units/* problem */.CC)((0,rejection/* buildRejectedRunOutcome */.gi)('cluster-unreachable', sources.message));
     const text = `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`;
-    return (0,units/* problem */.CC)((0,rejection/* buildRejection */.U6)('forbidden', text));
+    return (0,units/* problem */.CC)((0,rejection/* buildRejectedRunOutcome */.gi)('forbidden', text));
 };
 /**
  * Returns this action's `OWNER/REPO@REF` as the running workflow references it, or a placeholder if that is unknown.
