@@ -1,5 +1,4 @@
 import { markdownTable } from 'markdown-table';
-import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
 import {
   computeMinHoldForProviderDelay,
   findDelayedMetricsProviderToAwait,
@@ -7,17 +6,6 @@ import {
   getMaxMetricsBucketWaitPerStep,
 } from '../analysis/providers/planned-buckets.ts';
 import { computeMinStepDuration } from '../analysis/query-windows.ts';
-import type {
-  Backtest,
-  BacktestRemedy,
-  Detection,
-  Forecast,
-  ForecastAdvice,
-  MetricForecast,
-  MetricPowerAnalysis,
-  RegressionFactor,
-  TotalFailureCost,
-} from '../model/forecast.ts';
 import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
@@ -28,304 +16,22 @@ import { getWorkloadKind } from '../model/workload-kind.ts';
 import { roundOffFloatError } from '../promql/arithmetic.ts';
 import { formatPlanAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
 import { isStableUpdatedInPlace } from '../rollout/machine/phases/in-place.ts';
-import {
-  formatCount,
-  formatDuration,
-  formatNumber,
-  formatRatio,
-  formatResourceAmount,
-  formatWeight,
-} from '../util/format.ts';
+import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../util/format.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
 import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
-import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
-import {
-  boldText,
-  type InlineText,
-  inlineCode,
-  inlineLink,
-  inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-} from './inline.ts';
+import { toMarkdownCodeBlock } from './escape.ts';
+import { buildForecastSections } from './forecast.ts';
+import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
-import { formatMetricValue } from './numbers.ts';
 import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-diagnostics.ts';
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
 import { formatCohortOrMirrorSuffix, formatOldAndNewVersion, listRouteDisplayNames } from './subject.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
-
-/** Only this many metrics fit into the table of a comment. Further metrics are described in sentences only. */
-const MAX_METRIC_COLUMNS = 4;
-const MAX_LISTED_METRICS = 20;
-const MAX_METRIC_NAME_LENGTH = 60;
-
-type MetricWithHistory = MetricForecast & MetricPowerAnalysis;
-type MetricWithoutHistory = Exclude<MetricForecast, MetricPowerAnalysis>;
-
-const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory => metric.kind === 'known';
-
-/**
- * Builds the plan's forecast from stable's history. It covers false positives, the regressions that each step detects,
- * the cost of a canary that fails every request, and suggested changes.
- */
-const buildForecastSections = (plan: Plan, forecast: Forecast | null): readonly (ReportSection | null)[] => {
-  if (forecast === null) return [];
-  const metricsWithHistory = forecast.metrics.filter(hasMetricHistory);
-  const hasHistory = metricsWithHistory.length > 0;
-  const historyLength = formatHistoryLength(Math.max(0, ...metricsWithHistory.map(({ ms }) => ms)));
-  const title = hasHistory
-    ? inlineText`Forecast from the last ${historyLength} of stable`
-    : inlineText`No history to forecast from`;
-
-  const lines: InlineText[] = [];
-  if (forecast.placebo !== null) lines.push(...describeBacktestResult(forecast.placebo, metricsWithHistory));
-  for (const metric of forecast.metrics.slice(0, MAX_LISTED_METRICS))
-    lines.push(describeMetricForecast(metric, forecast));
-  const omittedCount = forecast.metrics.length - MAX_LISTED_METRICS;
-  if (omittedCount > 0) lines.push(inlineText`${omittedCount} more metrics are not listed.`);
-
-  const blocks = [
-    inlineTextToMarkdown(boldText(title)),
-    lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n'),
-  ];
-  if (hasHistory)
-    blocks.push(renderDetectableRegressionsTable(metricsWithHistory), renderDetectionTableLegend(metricsWithHistory));
-  for (const advice of forecast.advice) blocks.push(`💡 ${inlineTextToMarkdown(describeForecastAdvice(plan, advice))}`);
-  return [buildReportSection(null, blocks)];
-};
-
-// --- False positives --------------------------------------------------------------
-
-const describeBacktestResult = (
-  backtest: Backtest,
-  metricsWithHistory: readonly MetricWithHistory[],
-): readonly InlineText[] => {
-  if (backtest.kind === 'impossible')
-    return [
-      backtest.why === 'pods'
-        ? inlineText`No backtest: it compares stable's pods with each other, but stable has one pod or its series have no ${inlineCode('pod')} label.`
-        : inlineText`No backtest: the history has no period as long as the rollout with traffic on two pods.`,
-    ];
-  const { releases, rolledBack, held, pods, windowMs } = backtest;
-  const method = `each of ${pods} pods in turn as the canary, for ${formatDuration(windowMs)} at a time`;
-  const isTooMany = hasTooManyFalsePositives(rolledBack, releases);
-  const result = inlineText`${rolledBack} of ${formatCount(releases)} A/A runs would have been rolled back`;
-  const resultText = isTooMany ? inlineText`${boldText(result)} (more than 1 in 30)` : result;
-  const smallSampleNote =
-    releases < 30 ? inlineText` That is too few runs to confirm a false positive rate below 1 in 30.` : inlineText``;
-  const failedMetrics = Object.entries(backtest.byMetric).filter(([, count]) => count > 0);
-  const dryRunNames = new Set(metricsWithHistory.filter(({ dryRun }) => dryRun).map(({ name }) => name));
-  const metricTexts = failedMetrics.map(
-    ([name, count]) => inlineText`${inlineCode(name)} in ${count}${dryRunNames.has(name) ? ' (dry run)' : ''}`,
-  );
-  const failedMetricsNote =
-    metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInlineText(metricTexts, ', ')}.`;
-  const summary = inlineText`Backtest: ${resultText}, and ${held} more held temporarily (${method}).${failedMetricsNote}${smallSampleNote}`;
-  if (!isTooMany) return [summary];
-  return [inlineText`⚠️ ${summary}`, describeHowToReduceFalsePositives(backtest.remedies, metricsWithHistory)];
-};
-
-const describeHowToReduceFalsePositives = (
-  remedies: readonly BacktestRemedy[],
-  metricsWithHistory: readonly MetricWithHistory[],
-): InlineText => {
-  if (remedies.length === 0)
-    return inlineText`No tested setting brings that below 1 in 30, because failure rates differ too much between pods. Set ${inlineCode('dry-run: true')} on the metric until they even out.`;
-  const remedyTexts = remedies.map(
-    (remedy) =>
-      inlineText`${formatSettingToReduceFalsePositives(remedy, metricsWithHistory)} (${remedy.rolledBack} rolled back)`,
-  );
-  return inlineText`Settings that would have helped: ${joinInlineText(remedyTexts, '; ')}.`;
-};
-
-const formatSettingToReduceFalsePositives = (
-  remedy: BacktestRemedy,
-  metricsWithHistory: readonly MetricWithHistory[],
-): InlineText => {
-  if (remedy.kind === 'strict') return inlineText`${inlineCode('odds: strict')}`;
-  if (remedy.kind === 'floor')
-    return inlineText`${inlineCode(`floor: ${formatRoundedPercent(remedy.floor)}`)} for ${inlineCode(remedy.metric)}`;
-  const currentPhi = metricsWithHistory.find(({ name }) => name === remedy.metric)?.phi ?? 1;
-  return inlineText`a burst size of ${formatTwoSignificantDigits(remedy.phi)} instead of ${formatTwoSignificantDigits(currentPhi)} for ${inlineCode(remedy.metric)}`;
-};
-
-// --- Forecast for each metric -----------------------------------------------------
-
-const describeMetricForecast = (metric: MetricForecast, { askedMs }: Forecast): InlineText => {
-  const name = metric.dryRun
-    ? inlineText`${inlineCode(metric.name)} (dry run)`
-    : inlineText`${inlineCode(metric.name)}`;
-  if (!hasMetricHistory(metric)) return inlineText`${name}: ${explainMissingForecast(metric, askedMs)}`;
-  return inlineText`${name}: ${formatRequestRate(metric.requestsPerSecond)} requests/s, ${describeHistoricalFailureRate(metric)}${describeFailureBurstsAndTolerance(metric)} ${describeTotalFailureCost(metric)}`;
-};
-
-const describeFailureBurstsAndTolerance = ({ phi, tolerance, rates }: MetricWithHistory): InlineText => {
-  if (rates.every(({ failures }) => failures === 0)) return inlineText``;
-  const [noun, verb] = rates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow requests', 'be slow'];
-  const overdispersion =
-    phi < 1.05
-      ? inlineText`${noun} are independent`
-      : inlineText`${noun} come in bursts of about ${formatTwoSignificantDigits(phi)}, so each counts as 1/${formatTwoSignificantDigits(phi)}`;
-  return inlineText` ${overdispersion}. The canary may ${verb} up to ${formatNumber(tolerance, '')}x as often as stable.`;
-};
-
-const explainMissingForecast = ({ why }: MetricWithoutHistory, askedMs: Ms): InlineText => {
-  const historyLength = formatDuration(askedMs);
-  switch (why.kind) {
-    case 'error':
-      return inlineText`its history could not be read: ${why.message}.`;
-    case 'idle':
-      return inlineText`it had no requests in the last ${historyLength}.`;
-    case 'bounds':
-      return inlineText`no histogram bucket separates stable's fast and slow requests. Set ${inlineCode('bound')}.`;
-    case 'empty':
-      return inlineText`no history is available, and direct scrapes have none. With ${inlineCode('prometheus')} holding stable's last ${historyLength}, the plan shows its false positive rate and what it can detect.`;
-  }
-};
-
-const describeHistoricalFailureRate = ({ rates, unit, requests, ms }: MetricWithHistory): InlineText => {
-  const [mainRate] = rates;
-  const isCounted = mainRate?.bound === null;
-  if (rates.every(({ failures }) => failures === 0))
-    return inlineText`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${formatHistoryLength(ms)}, so only a total failure can be forecast.`;
-  if (isCounted) return inlineText`of which ${formatRatio(mainRate.failureRatio)} fail.`;
-  const slowRates = rates.map(
-    ({ bound, failureRatio }) =>
-      inlineText`${formatRatio(failureRatio)} slower than ${formatMetricValue(bound ?? 0, unit)}`,
-  );
-  return inlineText`${joinInlineText(slowRates, ', ')}.`;
-};
-
-const describeTotalFailureCost = ({ cost, rates }: MetricWithHistory): InlineText => {
-  const failureText = rates[0]?.bound === null ? 'fails every request' : 'is too slow in every request';
-  if (cost === null) return inlineText`Not even a release that ${failureText} would be detected.`;
-  const worstCaseText =
-    formatCount(cost.mostRequests) === formatCount(cost.requests) ? '' : `, at most ${formatCount(cost.mostRequests)}`;
-  return inlineText`A release that ${failureText} would cost about ${formatFailureCost(cost)}${worstCaseText}.`;
-};
-
-const formatFailureCost = ({ requests, ms }: TotalFailureCost): string =>
-  `${formatCount(requests)} requests in ${formatDuration(ms)}`;
-const formatReductionInFailedRequests = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): string =>
-  `from ${formatFailureCost(currentCost)} to ${formatFailureCost(improvedCost)}`;
-
-// --- Detectable regressions -------------------------------------------------------
-
-const renderDetectableRegressionsTable = (metricsWithHistory: readonly MetricWithHistory[]): string => {
-  const columns = metricsWithHistory.slice(0, MAX_METRIC_COLUMNS);
-  const steps = columns[0]?.steps ?? [];
-  const rows = steps.map(({ weight, ms }, index) => [
-    String(index + 1),
-    formatWeight(weight),
-    formatDuration(ms),
-    ...columns.map((metric) => formatDetectableRegressions(metric.steps[index]?.sights ?? [])),
-  ]);
-  const wholePlanRow = ['', 'whole plan', formatDuration(steps.reduce((sum, { ms }) => sum + ms, 0))];
-  return markdownTable(
-    [
-      [
-        'Step',
-        'Weight',
-        'Duration',
-        ...columns.map(({ name }) =>
-          inlineTextToMarkdown(
-            inlineText`Detected by ${inlineCode(truncateWithEllipsis(name, MAX_METRIC_NAME_LENGTH))}`,
-          ),
-        ),
-      ],
-      ...rows,
-      [...wholePlanRow, ...columns.map((metric) => formatDetectableRegressions(metric.whole))],
-    ],
-    { align: ['r', 'r', 'r', ...columns.map(() => 'l')], alignDelimiters: false },
-  );
-};
-
-/**
- * Summarises which regression sizes a step detects reliably, possibly and not at all, such as `5x in 30s, 3x maybe, 2x
- * missed`.
- */
-const formatDetectableRegressions = (detections: readonly Detection[]): string => {
-  const reliable = detections.find(({ isSure, ms }) => isSure && ms !== null);
-  const smaller = detections.slice(0, reliable === undefined ? detections.length : detections.indexOf(reliable));
-  const possible = smaller.find(({ ms }) => ms !== null);
-  const missed = smaller.findLast(({ ms }) => ms === null);
-  const clauses: string[] = [];
-  if (reliable !== undefined)
-    clauses.push(`${formatRegressionFactor(reliable.worse)} in ${formatDuration(reliable.ms ?? 0)}`);
-  if (possible !== undefined) clauses.push(`${formatRegressionFactor(possible.worse)} maybe`);
-  if (missed?.worse === 'all') clauses.push('not even a total failure');
-  else if (missed !== undefined) clauses.push(`${formatRegressionFactor(missed.worse)} missed`);
-  return clauses.join(', ');
-};
-
-const formatRegressionFactor = (factor: RegressionFactor): string =>
-  factor === 'all' ? 'total failure' : `${factor}x`;
-
-const renderDetectionTableLegend = (metricsWithHistory: readonly MetricWithHistory[]): string => {
-  const omittedCount = metricsWithHistory.length - MAX_METRIC_COLUMNS;
-  const omittedText = omittedCount === 1 ? '1 more metric is' : `${omittedCount} more metrics are`;
-  const overflowNote = omittedCount > 0 ? ` ${omittedText} analysed but not in this table.` : '';
-  return `<sub>"2x in 40s": if a release fails twice as often as stable from the start of that step, it is rolled back within 40s in half of the cases, and within the step in 9 of 10. "maybe": within the step in about half. "whole plan": the regression is there from the first step.${overflowNote}</sub>`;
-};
-
-// --- Suggested plan changes -------------------------------------------------------
-
-const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText => {
-  switch (advice.kind) {
-    case 'first-weight':
-      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.better)}.`;
-    case 'interval': {
-      const currentText =
-        advice.now === null ? inlineText`only a total failure is` : inlineText`only ${advice.now}x is`;
-      const totalMs = plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs * advice.times, 0);
-      return inlineText`${formatLongerIntervalSetting(plan, advice)} (${formatDuration(totalMs)} in total) would reliably detect a ${advice.better}x regression. Now ${currentText} detected.`;
-    }
-    case 'little-traffic':
-      return inlineText`There is too little traffic to reliably detect a ${advice.worse}x regression with steps of any practical length. This plan protects against a total failure.`;
-    case 'sooner':
-      return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.better)}.`;
-  }
-};
-
-/**
- * Formats the suggestion to lengthen the steps. It is a single `interval` value if all steps have the same interval,
- * and otherwise a factor by which to multiply each.
- */
-const formatLongerIntervalSetting = (
-  { steps }: Plan,
-  { times, firstMs }: ForecastAdvice & { readonly kind: 'interval' },
-): InlineText =>
-  steps.every(({ intervalMs }) => intervalMs === steps[0]?.intervalMs)
-    ? inlineText`${inlineCode(`interval: ${formatDurationAsInput(firstMs)}`)}`
-    : inlineText`Intervals ${formatTwoSignificantDigits(times)} times as long`;
-
-// --- Number formats ---------------------------------------------------------------
-
-/** Formats a duration in the syntax of the action's inputs, such as `90s` or `3m`. */
-const formatDurationAsInput = (ms: Ms): string => (ms % 60_000 === 0 ? `${ms / 60_000}m` : `${Math.ceil(ms / 1000)}s`);
-
-/**
- * Rounds the length of stable's metric history for display, so that 59m45s of samples reads as the 1h that was queried.
- */
-const formatHistoryLength = (ms: Ms): string => {
-  let unitMs = 1_000;
-  if (ms >= 30 * 60_000) unitMs = 5 * 60_000;
-  else if (ms >= 3 * 60_000) unitMs = 60_000;
-  return formatDuration(Math.round(ms / unitMs) * unitMs);
-};
-
-const formatTwoSignificantDigits = (value: number): string => String(Number(value.toPrecision(2)));
-
-const formatRoundedPercent = (ratio: number): string => `${Number((ratio * 100).toPrecision(2))}%`;
-
-const formatRequestRate = (value: number): string =>
-  value >= 10 ? formatCount(value) : formatTwoSignificantDigits(value);
 
 /** Shows each query as it will be sent, and each threshold as it will be applied. */
 const buildQueriesAndThresholdsSection = ({ metrics, target, judgement }: Plan): ReportSection | null => {
