@@ -95,8 +95,8 @@ export const writeWithConflictRetry = async (
     if (decision === null) return TASK_DONE;
     if (isTaskResult(decision)) return decision;
 
-    // For a Helm release, the API server is told to tolerate unknown fields, because planning has already validated the
-    // objects as strictly as Helm does.
+    // The requests of a Helm release tolerate unknown fields, because planning has already validated the objects as
+    // strictly as Helm does.
     const request = context.plan.via === 'helm' ? { ...decision, isLenient: true as const } : decision;
     const result = await context.application.cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
     if (result.kind === 'ok') {
