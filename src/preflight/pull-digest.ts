@@ -146,15 +146,20 @@ const deleteLeftoverImagePullPods = async (context: DigestPullContext, selector:
  * Returns the pulled digest, an error, or null while the pull is in progress. containerd reports the digest even if the
  * image has no `true` binary and the container fails to start.
  */
-const readPulledDigest = (pod: KubeObject): Result<string, string> | null => {
+export const readPulledDigest = (pod: KubeObject): Result<string, string> | null => {
   const status = listContainerStatuses(pod).find(({ name }) => name === 'pull');
   const id = status?.imageID ?? '';
   const digest = findRegistryDigest(id);
   if (digest !== null) return ok(digest);
+  const failedContainer = findContainerThatCannotStart([pod]);
+  if (failedContainer !== null) {
+    // A webhook may have injected a container, whose failure must not read as one of the release's image.
+    const prefix = failedContainer.name === 'pull' ? '' : `container ${failedContainer.name}: `;
+    return problem(toSanitizedLine(`${prefix}${failedContainer.reason}`));
+  }
   const isPullOver = id !== '' || hasPodFinished(pod) || status?.state?.waiting?.reason === 'CreateContainerError';
   const { message = 'the node does not report a registry digest' } = asBuiltInKind('Pod', pod).status ?? {};
-  const reason = findContainerThatCannotStart([pod])?.reason ?? (isPullOver ? message : null);
-  return reason === null ? null : problem(toSanitizedLine(reason));
+  return isPullOver ? problem(toSanitizedLine(message)) : null;
 };
 
 const waitForPulledDigest = async (
