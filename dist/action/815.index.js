@@ -4906,8 +4906,8 @@ const toMigrationOutcome = (translation) => {
 
 // EXTERNAL MODULE: ./lib/github/reporters.js + 1 modules
 var reporters = __webpack_require__(70028);
-// EXTERNAL MODULE: ./lib/report/comment.js + 7 modules
-var comment = __webpack_require__(38249);
+// EXTERNAL MODULE: ./lib/report/comment.js + 8 modules
+var comment = __webpack_require__(82523);
 // EXTERNAL MODULE: ./lib/report/plain-text.js
 var plain_text = __webpack_require__(11984);
 // EXTERNAL MODULE: ./lib/report/result.js
