@@ -88,6 +88,13 @@ const generateHelmCommandLine = (random: () => number, flags: readonly HelpFlag[
   return words.join(' ');
 };
 
+/** The audit log proves nothing about the dry run unless more lines than this reach Helm and render. */
+const MIN_RENDERED_LINES = 10;
+const MAX_GENERATED_LINES = 600;
+
+const countRendered = (manifests: RenderResults['manifests']): number =>
+  manifests.filter((manifest) => manifest !== null).length;
+
 const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
   const { seed, full, stack } = app.context;
   await app.install();
@@ -99,10 +106,9 @@ const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
   const danglingFlagLines = localFlags
     .filter((flag) => flag.takesValue)
     .map(({ name }) => `upgrade shop ./chart --set tag=v2 ${name}`);
-  const lines = [
-    ...danglingFlagLines,
-    ...Array.from({ length: full ? 600 : 50 }, () => generateHelmCommandLine(random, localFlags)),
-  ];
+  const generateLines = (length: number): string[] =>
+    Array.from({ length }, () => generateHelmCommandLine(random, localFlags));
+  const lines = [...danglingFlagLines, ...generateLines(full ? MAX_GENERATED_LINES : 50)];
   const { manifests, valueFlags } = await renderHelmCommandLines(
     app,
     lines,
@@ -114,7 +120,14 @@ const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
     [flags.length > 50, misread],
     [true, []],
   );
-  const rendered = manifests.filter((manifest) => manifest !== null).length;
+
+  // Most generated lines are invalid on purpose, so some seeds need a larger sample.
+  let rendered = countRendered(manifests);
+  while (rendered <= MIN_RENDERED_LINES && lines.length < MAX_GENERATED_LINES) {
+    const moreLines = generateLines(25);
+    lines.push(...moreLines);
+    rendered += countRendered((await renderHelmCommandLines(app, moreLines)).manifests);
+  }
   const plan = await app.upgrade(
     '--install --create-namespace --atomic --set tag=v2,database=true,jobHook=pre-upgrade',
     { command: 'plan' },
@@ -124,7 +137,7 @@ const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
   const requests = readAuditEvents(stack.auditLog, app.user);
   app.expectEqual(
     `${rendered} of ${lines.length} Helm command lines render, with ${requests.length} API requests`,
-    rendered > 10 && requests.length > rendered,
+    rendered > MIN_RENDERED_LINES && requests.length > rendered,
     true,
   );
   app.expectEqual('the audit log has no write', selectWriteEvents(requests), []);
