@@ -142,7 +142,7 @@ const validateMetricsOnce = async (
     readStableSamples(input, source, queries),
     source.readAhead?.(queries, signal),
   ]);
-  const probes = listReleasedContainerProbes(input, target, cache);
+  const probes = listStableProbes(input, target, cache);
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
     .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes));
@@ -194,15 +194,14 @@ const checkQueriesAgainstStable = async (
   return { ...providerCheck, findings: [...confirmedFindings.map(downgradeIfRollback), ...providerCheck.findings] };
 };
 
-/** Lists the health probes of the released containers only, because a sidecar serves its own probes. */
-const listReleasedContainerProbes = (
-  { workload }: MetricsCheckInput,
-  target: Target,
-  cache: ObjectCache,
-): readonly PodProbe[] => {
+/** Lists stable's probes. Those of a sidecar have no path, because only history shows whether they reach the app. */
+const listStableProbes = ({ workload }: MetricsCheckInput, target: Target, cache: ObjectCache): readonly PodProbe[] => {
   const probes = workload.listPods(cache, target, 'stable').slice(0, 1).flatMap(listPodProbes);
   const releasedContainers = target.images.map(({ container }) => container);
-  return probes.filter(({ container }) => releasedContainers.length === 0 || releasedContainers.includes(container));
+  const isReleased = ({ container }: PodProbe): boolean =>
+    releasedContainers.length === 0 || releasedContainers.includes(container);
+  const sidecarProbes = probes.filter((probe) => !isReleased(probe));
+  return [...probes.filter(isReleased), ...sidecarProbes.map((probe) => ({ ...probe, path: null }))];
 };
 
 /**
