@@ -5,18 +5,26 @@ import type { Sample } from '../model/sample.ts';
 import { hasStageFlag } from '../model/stage-flags.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
-import { isVersionWithoutUsers, withoutDuplicateScrapes } from './baseline.ts';
-import { compareCanaryAndStableScrapes, type ScrapedReadings, withoutProvisionalEvidence } from './comparing.ts';
+import { isVersionWithoutUsers, withoutDuplicateScrapes } from './comparison/baseline.ts';
+import {
+  compareCanaryAndStableScrapes,
+  type ScrapedReadings,
+  withoutProvisionalEvidence,
+} from './comparison/comparing.ts';
+import { addRequestCounts } from './comparison/evidence.ts';
+import { type EvidenceSpec, getMetricCalibration } from './comparison/verdict.ts';
 import {
   type CountingOptions,
   countVersionRequests,
   findStableUpdateWindow,
   type PollCounts,
   sumScrapedRequestsAndFailures,
-} from './counting.ts';
-import { countScrapesPerPod } from './direct-scrape.ts';
-import { addRequestCounts } from './evidence.ts';
-import type { CountingGap } from './increments.ts';
+} from './counting/counting.ts';
+import { countScrapesPerPod } from './counting/direct-scrape.ts';
+import type { CountingGap } from './counting/increments.ts';
+import { buildNewSeriesOptions, withAppPodNames } from './counting/new-series.ts';
+import { findNonCounterSelectorKey } from './counting/no-counter.ts';
+import { countStepTraffic } from './counting/step-traffic.ts';
 import {
   describeUnusableSample,
   getVersionUnderTest,
@@ -25,17 +33,13 @@ import {
   type SampleLookup,
   withoutEvidence,
 } from './metric-state.ts';
-import { buildNewSeriesOptions, withAppPodNames } from './new-series.ts';
-import { findNonCounterSelectorKey } from './no-counter.ts';
+import { trackSharedDegradation } from './recheck/overload.ts';
 import {
   addReferenceCountsToDispersionEstimate,
   createDispersionState,
   type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
-} from './overdispersion.ts';
-import { trackSharedDegradation } from './overload.ts';
-import { countStepTraffic } from './step-traffic.ts';
-import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+} from './service/overdispersion.ts';
 
 const MAX_TRACKED_PODS = 50;
 /** Pod names are truncated to this length, because they come from an untrusted metric label. */

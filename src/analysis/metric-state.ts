@@ -3,8 +3,8 @@ import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../mod
 import type { Sample } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { NO_EVIDENCE } from './evidence.ts';
-import { getMetricCalibration } from './verdict.ts';
+import { NO_EVIDENCE } from './comparison/evidence.ts';
+import { getMetricCalibration } from './comparison/verdict.ts';
 
 export const NO_REQUEST_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };

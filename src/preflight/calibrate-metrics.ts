@@ -1,9 +1,9 @@
 // Reads stable's metrics from before the rollout, and calibrates the canary analysis with them.
 
-import { calibrateMetric } from '../analysis/calibration.ts';
-import { computeHistoricalRequestRate } from '../analysis/traffic-estimate.ts';
-import { withoutProbesInHistory } from '../analysis/user-history.ts';
-import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
+import { calibrateMetric } from '../analysis/service/calibration.ts';
+import { computeHistoricalRequestRate } from '../analysis/service/traffic-estimate.ts';
+import { withoutProbesInHistory } from '../analysis/service/user-history.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { BoundQuery, Sample } from '../model/sample.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';

@@ -1,11 +1,16 @@
 // Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
-import { listPodCountsPerScrapeInterval } from '../analysis/history.ts';
-import { listRequestSeries } from '../analysis/new-series.ts';
-import { sumRequestCounts } from '../analysis/overdispersion-estimate.ts';
-import { areRouteLabelsPaths, detectRouteLabels, isProbeRoute, readRouteFromLabels } from '../analysis/routes.ts';
-import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/user-history.ts';
-import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
+import { listRequestSeries } from '../analysis/counting/new-series.ts';
+import {
+  areRouteLabelsPaths,
+  detectRouteLabels,
+  isProbeRoute,
+  readRouteFromLabels,
+} from '../analysis/counting/routes.ts';
+import { listPodCountsPerScrapeInterval } from '../analysis/service/history.ts';
+import { sumRequestCounts } from '../analysis/service/overdispersion-estimate.ts';
+import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/service/user-history.ts';
 import type { PodProbe } from '../kube/objects/pod-probes.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../model/signals.ts';

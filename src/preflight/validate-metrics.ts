@@ -1,7 +1,7 @@
-import { checkMultiWorkerCounters, findNonCounterSelectorKey } from '../analysis/no-counter.ts';
-import { checkForNearlyAllRequestsFailing } from '../analysis/stable-failures.ts';
-import { checkTrafficIsSufficient } from '../analysis/traffic-estimate.ts';
-import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
+import { checkMultiWorkerCounters, findNonCounterSelectorKey } from '../analysis/counting/no-counter.ts';
+import { checkForNearlyAllRequestsFailing } from '../analysis/service/stable-failures.ts';
+import { checkTrafficIsSufficient } from '../analysis/service/traffic-estimate.ts';
 import { downgradeAllowedErrors } from '../findings/allow.ts';
 import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';

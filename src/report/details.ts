@@ -1,7 +1,7 @@
 // Builds a report's collapsible sections and its warnings.
 
 import { markdownTable } from 'markdown-table';
-import { type EvidenceSpec, getMetricCalibration } from '../analysis/verdict.ts';
+import { type EvidenceSpec, getMetricCalibration } from '../analysis/comparison/verdict.ts';
 import { withRuleId } from '../findings/finding.ts';
 import { formatObjectRef } from '../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../kube/objects/preview-objects.ts';

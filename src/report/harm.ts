@@ -1,7 +1,7 @@
 // Counts the user requests that failed on the canary.
 
-import { findDelayedErrorCountProvider } from '../analysis/providers/planned-buckets.ts';
-import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
+import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
+import { findDelayedErrorCountProvider } from '../analysis/counting/planned-buckets.ts';
 import { REQUESTS_KEY, type RouteCounts, sumCountsOverHttpRoutes, sumMatchingRouteCounts } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import { isClientAbortStatus, isClientError } from '../promql/statuses.ts';

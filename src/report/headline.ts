@@ -1,4 +1,4 @@
-import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
+import { hasTooManyFalsePositives } from '../analysis/forecast/backtest.ts';
 import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
 import { hasConfigPosition } from '../findings/position.ts';
 import { getRollbackRisk } from '../findings/rollback-risk.ts';

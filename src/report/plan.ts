@@ -4,8 +4,8 @@ import {
   findDelayedMetricsProviderToAwait,
   getMaxMetricsBucketWaitPerRollout,
   getMaxMetricsBucketWaitPerStep,
-} from '../analysis/providers/planned-buckets.ts';
-import { computeMinStepDuration } from '../analysis/query-windows.ts';
+} from '../analysis/counting/planned-buckets.ts';
+import { computeMinStepDuration } from '../analysis/thresholds/query-windows.ts';
 import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';

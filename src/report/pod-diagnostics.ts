@@ -1,4 +1,4 @@
-import { describePodFailures, findPodHealthRollbackReason } from '../analysis/pods.ts';
+import { describePodFailures, findPodHealthRollbackReason } from '../analysis/pods/pods.ts';
 import type { Plan } from '../model/plan.ts';
 import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../model/pod-diagnostics.ts';
 import { PODS_METRIC_NAME } from '../model/pod-health.ts';

@@ -1,6 +1,6 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
-import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/slowdown.ts';
-import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
+import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/comparison/slowdown.ts';
+import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
 import {
   addRouteCounts,
   FAILED_KEY,

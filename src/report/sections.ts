@@ -1,6 +1,6 @@
 // Builds the always-visible lines of a rollout report.
 
-import { formatFailureRates } from '../analysis/verdict-text.ts';
+import { formatFailureRates } from '../analysis/comparison/verdict-text.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
 import type { ContainerImage } from '../model/plan.ts';

@@ -1,4 +1,4 @@
-import { computeFirstQueryDelay } from '../../analysis/query-windows.ts';
+import { computeFirstQueryDelay } from '../../analysis/thresholds/query-windows.ts';
 import type { ControllerStep } from '../../model/external.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout } from '../../model/rollout.ts';

@@ -1,4 +1,4 @@
-import { computeMinStepDuration } from '../../analysis/query-windows.ts';
+import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
 import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';

@@ -1,7 +1,7 @@
-import { computeMetricWeights } from '../../analysis/calibration.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../analysis/providers/planned-buckets.ts';
-import { computeMinStepDuration } from '../../analysis/query-windows.ts';
-import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdict.ts';
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/comparison/verdict.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
+import { computeMetricWeights } from '../../analysis/service/calibration.ts';
+import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
 import type {

@@ -1,11 +1,18 @@
-import { isBaselineStep, withBaselineVerdict } from '../../analysis/baseline.ts';
-import { analyseCohort } from '../../analysis/cohort.ts';
-import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparing.ts';
+import { isBaselineStep, withBaselineVerdict } from '../../analysis/comparison/baseline.ts';
+import { analyseCohort } from '../../analysis/comparison/cohort.ts';
+import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparison/comparing.ts';
+import { applyPresetChecksToVerdict } from '../../analysis/comparison/preset-verdicts.ts';
+import {
+  applyUncountedErrorsToVerdict,
+  trackUncountedServerErrors,
+} from '../../analysis/comparison/uncounted-errors.ts';
+import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/comparison/verdict.ts';
+import { POD_NAME_PATTERN } from '../../analysis/comparison/verdict-text.ts';
 import { isLowTrafficStep, type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
-import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting.ts';
-import { getDirectScrapeInterval } from '../../analysis/direct-scrape.ts';
-import { withLearnedDispersion } from '../../analysis/dispersion-learning.ts';
-import { excludeEarlierCanarySamples } from '../../analysis/earlier-canary.ts';
+import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting/counting.ts';
+import { getDirectScrapeInterval } from '../../analysis/counting/direct-scrape.ts';
+import { excludeEarlierCanarySamples } from '../../analysis/counting/earlier-canary.ts';
+import { withoutOtherVersionPods } from '../../analysis/counting/pod-filter.ts';
 import {
   describeUnusableSample,
   getOtherVersion,
@@ -13,17 +20,13 @@ import {
   markMetricWithoutData,
   type SampleLookup,
 } from '../../analysis/metric-state.ts';
-import { withoutOtherVersionPods } from '../../analysis/pod-filter.ts';
-import { applyPresetChecksToVerdict } from '../../analysis/preset-verdicts.ts';
-import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/query-range.ts';
+import { withLearnedDispersion } from '../../analysis/service/dispersion-learning.ts';
+import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/thresholds/query-range.ts';
 import {
   analyseThresholdMetric,
   checkValueAgainstThresholds,
   explainBreachCausedByOldVersion,
-} from '../../analysis/threshold.ts';
-import { applyUncountedErrorsToVerdict, trackUncountedServerErrors } from '../../analysis/uncounted-errors.ts';
-import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/verdict.ts';
-import { POD_NAME_PATTERN } from '../../analysis/verdict-text.ts';
+} from '../../analysis/thresholds/threshold.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';

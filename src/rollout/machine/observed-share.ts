@@ -1,6 +1,6 @@
 // Computes the canary's observed share of the traffic, and checks it against the weight.
 
-import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
+import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts';
 import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';

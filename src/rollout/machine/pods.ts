@@ -1,4 +1,4 @@
-import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods.ts';
+import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods/pods.ts';
 import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Observation, Rollout } from '../../model/rollout.ts';

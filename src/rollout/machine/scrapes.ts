@@ -4,7 +4,7 @@ import {
   findScrapeRequirement,
   type HoldStep,
   type ScrapeRequirement,
-} from '../../analysis/query-windows.ts';
+} from '../../analysis/thresholds/query-windows.ts';
 import { getFirstFullTimeBucketEnd } from '../../model/buckets.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';

@@ -1,5 +1,5 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
-import { shortenQueryRanges } from '../../analysis/query-range.ts';
+import { shortenQueryRanges } from '../../analysis/thresholds/query-range.ts';
 import type { ObjectCache } from '../../kube/objects/objects.ts';
 import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../model/endpoint-placeholders.ts';
 import { getStaticPlaceholderValues } from '../../model/placeholder-names.ts';

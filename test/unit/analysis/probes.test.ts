@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { checkMultiWorkerCounters } from '../../../src/analysis/no-counter.ts';
-import { withoutProbeRequests } from '../../../src/analysis/probes.ts';
-import { detectRouteLabels, isProbeRoute } from '../../../src/analysis/routes.ts';
+import { checkMultiWorkerCounters } from '../../../src/analysis/counting/no-counter.ts';
+import { withoutProbeRequests } from '../../../src/analysis/counting/probes.ts';
+import { detectRouteLabels, isProbeRoute } from '../../../src/analysis/counting/routes.ts';
 import { listPodProbes } from '../../../src/kube/objects/pod-probes.ts';
 import type { ScrapeReading } from '../../../src/model/readings.ts';
 import type { Signals } from '../../../src/model/signals.ts';

@@ -1,6 +1,6 @@
 // These tests use fixed seeds of test/bench/judgement/app/sticky.ts, the benchmark that measures the rates.
 import { describe, expect, test } from 'vitest';
-import { calibrateMetric } from '../../../src/analysis/calibration.ts';
+import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
 import { runAnalysedRelease } from '../../bench/judgement/app/release.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../sandbox/app/incidents.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { AnalysisContext } from '../../../src/analysis/verdict.ts';
-import { formatEvidenceScore, getMetricCalibration } from '../../../src/analysis/verdict.ts';
+import type { AnalysisContext } from '../../../src/analysis/comparison/verdict.ts';
+import { formatEvidenceScore, getMetricCalibration } from '../../../src/analysis/comparison/verdict.ts';
 import type { MetricVerdict } from '../../../src/model/rollout.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 import {

@@ -1,5 +1,5 @@
-import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/providers/planned-buckets.ts';
-import { computeMinStepDuration } from '../../../analysis/query-windows.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/counting/planned-buckets.ts';
+import { computeMinStepDuration } from '../../../analysis/thresholds/query-windows.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
 import { isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';

@@ -2,7 +2,7 @@
 // is fast enough for the thousands of releases needed to measure a false positive rate. `bench:releases` runs whole
 // releases.
 
-import { getMetricCalibration } from '../../../../src/analysis/verdict.ts';
+import { getMetricCalibration } from '../../../../src/analysis/comparison/verdict.ts';
 import type { Reason } from '../../../../src/model/reason.ts';
 import type { Observation, Rollout } from '../../../../src/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { countScrapesPerPod } from '../../../../src/analysis/direct-scrape.ts';
+import { countScrapesPerPod } from '../../../../src/analysis/counting/direct-scrape.ts';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { Series } from '../../../../src/model/sample.ts';
 import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts';

@@ -1,0 +1,159 @@
+// A latency profile holds the latency of the version under test, and the latency that the other version had for the
+// same routes at the same time.
+import type { LatencyProfiles } from '../../model/metric.ts';
+import {
+  addRouteCounts,
+  getRouteCount,
+  LATENCY_SUM_KEY,
+  listHistogramBoundsInCounts,
+  listHttpRoutesInRequestCounts,
+  parseRouteCountKey,
+  REQUESTS_KEY,
+  type RouteCounts,
+  scaleRouteCounts,
+  sumCountsOverHttpRoutes,
+  toRouteCountKey,
+  toSlowRequestCountKey,
+} from '../../model/readings.ts';
+import type { Ms } from '../../util/units.ts';
+import type { ReadingPair } from '../counting/alignment.ts';
+
+/**
+ * The keys under which a latency profile stores the sums for each route's variance.
+ *
+ * A profile also holds each route's request count and latency sum, and the number of requests above each bound
+ * (`>BOUND`). The other version's values are scaled to the request count of the version under test, and stored under
+ * the keys from `toReferenceVersionCountKey`.
+ */
+export const VARIANCE_KEYS = { sum: 'middles', squares: 'squares' } as const;
+/**
+ * The key under which a latency profile stores the sum of n² / m, which measures how uncertain the other version's mean
+ * latency is. Here n counts the requests of the version under test, and m those of the other version.
+ */
+export const REFERENCE_VARIANCE_WEIGHT_KEY = 'inexact';
+export const toReferenceVersionCountKey = (countName: string): string => `reference:${countName}`;
+
+/** After this time, the requests in the `recent` latency profile have half their weight. */
+const HALF_LIFE_MS: Ms = 15_000;
+/**
+ * The version that serves as the reference needs this many requests on a route in the compared time range. With fewer,
+ * its counts for that route from the whole rollout are used instead.
+ */
+const MIN_ROUTE_REQUESTS = 5;
+
+const NO_PROFILES: LatencyProfiles = { recent: {}, at: 0, started: {}, warm: {} };
+
+interface LatencyMoments {
+  readonly sum: number;
+  readonly middles: number;
+  readonly squares: number;
+}
+
+/**
+ * Estimates the latency spread by placing each request in the middle of its histogram bucket. Without `_sum`, the mean
+ * is estimated in the same way.
+ */
+const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMoments => {
+  const bounds = listHistogramBoundsInCounts(counts).filter(
+    (bound) => toRouteCountKey(toSlowRequestCountKey(bound), route) in counts,
+  );
+  const requestsAbove = [
+    getRouteCount(counts, REQUESTS_KEY, route),
+    ...bounds.map((bound) => getRouteCount(counts, toSlowRequestCountKey(bound), route)),
+  ];
+  let [middles, squares] = [0, 0];
+  for (const [index, bound] of bounds.entries()) {
+    const [requests, middle] = [
+      Math.max(0, (requestsAbove[index] ?? 0) - (requestsAbove[index + 1] ?? 0)),
+      ((bounds[index - 1] ?? 0) + bound) / 2,
+    ];
+    [middles, squares] = [middles + requests * middle, squares + requests * middle ** 2];
+  }
+  const [overflowRequests, sum] = [requestsAbove.at(-1) ?? 0, counts[toRouteCountKey(LATENCY_SUM_KEY, route)]];
+  // The last bucket has no upper bound, so its requests are assigned the remainder of the latency sum.
+  const overflowLatency = Math.max(
+    2 * (bounds.at(-1) ?? 0),
+    overflowRequests > 0 ? ((sum ?? 0) - middles) / overflowRequests : 0,
+  );
+  middles += overflowRequests * overflowLatency;
+  return { sum: sum ?? middles, middles, squares: squares + overflowRequests * overflowLatency ** 2 };
+};
+
+const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCounts => {
+  const { sum, middles, squares } = estimateLatencyMoments(counts, route);
+  const slowCounts = listHistogramBoundsInCounts(counts).map((bound) => [
+    toRouteCountKey(toSlowRequestCountKey(bound), ''),
+    getRouteCount(counts, toSlowRequestCountKey(bound), route),
+  ]);
+  return {
+    [toRouteCountKey(LATENCY_SUM_KEY, route)]: sum,
+    [toRouteCountKey(VARIANCE_KEYS.sum, route)]: middles,
+    [toRouteCountKey(VARIANCE_KEYS.squares, route)]: squares,
+    ...Object.fromEntries(slowCounts),
+  };
+};
+
+const mergeCountsOfAllRoutes = (counts: RouteCounts): RouteCounts =>
+  addRouteCounts(
+    Object.entries(counts).map(([key, count]) => ({ [toRouteCountKey(parseRouteCountKey(key)[0], '')]: count })),
+  );
+
+/**
+ * Builds both versions' latency sums, route by route. A route that only one version has is ignored. If that affects
+ * most requests, the routes are assumed to be renamed, and are merged and compared as one.
+ */
+const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts, history: RouteCounts): RouteCounts => {
+  const findReferenceCounts = (route: string): RouteCounts | undefined =>
+    [reference, history].find((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
+  const routes = listHttpRoutesInRequestCounts(subject).filter((route) => findReferenceCounts(route) !== undefined);
+  const comparableRequests = routes.reduce((sum, route) => sum + getRouteCount(subject, REQUESTS_KEY, route), 0);
+  const areRenamed =
+    2 * comparableRequests < sumCountsOverHttpRoutes(subject, REQUESTS_KEY) &&
+    sumCountsOverHttpRoutes(subject, REQUESTS_KEY) >= MIN_ROUTE_REQUESTS;
+  if (areRenamed && listHttpRoutesInRequestCounts(subject).some((route) => route !== ''))
+    return buildPairedLatencyProfile(
+      mergeCountsOfAllRoutes(subject),
+      mergeCountsOfAllRoutes(reference),
+      mergeCountsOfAllRoutes(history),
+    );
+  return addRouteCounts(
+    routes.flatMap((route) => {
+      const source = findReferenceCounts(route) ?? {};
+      const [subjectRequests, referenceRequests] = [
+        getRouteCount(subject, REQUESTS_KEY, route),
+        getRouteCount(source, REQUESTS_KEY, route),
+      ];
+      const scaledEntries = Object.entries(
+        scaleRouteCounts(buildRouteLatencyProfile(source, route), subjectRequests / referenceRequests),
+      );
+      return [
+        {
+          [toRouteCountKey(REQUESTS_KEY, route)]: subjectRequests,
+          [toRouteCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: subjectRequests ** 2 / referenceRequests,
+        },
+        buildRouteLatencyProfile(subject, route),
+        Object.fromEntries(scaledEntries.map(([key, count]) => [toReferenceVersionCountKey(key), count])),
+      ];
+    }),
+  );
+};
+
+/**
+ * Adds time-aligned counts of canary and stable to the latency profiles. `history` holds all counts of this rollout for
+ * the version that serves as the reference.
+ */
+export const updateLatencyProfiles = (
+  before: LatencyProfiles | undefined,
+  pairs: readonly ReadingPair[],
+  history: RouteCounts,
+): LatencyProfiles =>
+  pairs.reduce(({ recent, at, started, warm }, { subject, reference, to, warmth }) => {
+    const profile = buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history);
+    const decayed = scaleRouteCounts(recent, 0.5 ** (Math.max(0, to - at) / HALF_LIFE_MS));
+    return {
+      recent: addRouteCounts([decayed, profile]),
+      at: Math.max(at, to),
+      started: warmth === 'cold' ? started : addRouteCounts([started, profile]),
+      warm: warmth === 'warm' ? addRouteCounts([warm, profile]) : warm,
+    };
+  }, before ?? NO_PROFILES);
