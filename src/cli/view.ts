@@ -86,7 +86,7 @@ const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
   const shortName = toSafeSingleLine(name, MAX_NAME_LENGTH);
   if (spec?.kind !== 'latency') return toSafeSingleLine(shortName);
   const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
-  const boundText = bound === null ? '(slow)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
+  const boundText = bound === null ? '(mean)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
   return toSafeSingleLine(`${shortName} ${boundText}`);
 };
 

@@ -25,6 +25,7 @@ import {
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
 import { podsStateSchema } from './pods-state.ts';
 import { type Reason, type ReasonCode, reasonCodeSchema, reasonSchema } from './reason.ts';
+import { recheckSchema } from './recheck.ts';
 import type { Sample, SampleRequest } from './sample.ts';
 import {
   basisPointsSchema,
@@ -37,6 +38,7 @@ import {
   textSchema,
   widenSchemaType,
 } from './schema.ts';
+import { serviceProfileSchema } from './service-profile.ts';
 import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
 
 // Types and schemas for the state of a rollout, and for the events and effects of its state machine.
@@ -69,9 +71,12 @@ const STAGE_NAMES = [
   'end-cohort',
   'shift',
   'bake',
+  // `recheck` also runs in the `promoting` phase, as long as automatic rollback is possible.
+  'recheck',
   // Stages of the `promoting` phase.
   'capacity',
   'all-traffic',
+  'full-load',
   'commit',
   'yield-traffic',
   'yield-route',
@@ -335,6 +340,10 @@ export const rolloutSchema = z.object({
   suspectedMs: elapsedSchema,
   /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
   suspectedUntil: instantSchema,
+  /** The times that the weight was set to 0 to recheck a finding, oldest first. Unset if there were none. */
+  rechecks: z.array(recheckSchema).max(100).exactOptional(),
+  /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */
+  profile: serviceProfileSchema.exactOptional(),
   /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
   reason: reasonSchema.nullable(),
   /** The result of the last successful poll of the cluster, or null if this job has not polled yet. */

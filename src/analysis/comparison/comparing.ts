@@ -1,12 +1,16 @@
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
-import type { ComparisonState, OpenReading, RecentReadings, WarmUp } from '../../model/metric.ts';
+import type { ComparisonState, OpenReading, RecentReadings } from '../../model/metric.ts';
 import type { ScrapeReading } from '../../model/readings.ts';
 import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../../model/rollout.ts';
+import { isCanaryAnalysedAtFullLoad } from '../../model/serving.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
 import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
 import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';
 import { getOtherVersion, getVersionUnderTest, NO_REQUEST_COUNTS } from '../metric-state.ts';
+import { getRecheckDurationMs } from '../recheck/doubt.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
+import { trackPodWarmUp } from '../service/warm-up.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
 import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from './evidence.ts';
 import { updateLatencyProfiles } from './latency-profiles.ts';
@@ -22,8 +26,12 @@ const NO_RECENT_READINGS: RecentReadings = {
   settled: null,
 };
 
-/** Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. */
-const getScrapeRetentionMs = ({ plan }: Rollout): Ms => Math.max(45_000, 4 * plan.timings.counterMs);
+/**
+ * Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. A recheck
+ * needs all of its scrapes.
+ */
+const getScrapeRetentionMs = ({ plan, stage }: Rollout): Ms =>
+  Math.max(45_000, 4 * plan.timings.counterMs, hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan) : 0);
 
 /**
  * Returns the metric state without its provisional evidence, which was computed before all pods of the other version
@@ -68,14 +76,9 @@ export const compareCanaryAndStableScrapes = (
   const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
-  const { warmUp, opened } = trackPodWarmUp(
-    rollout,
-    metric.warmUp,
-    scraped[subject].readings,
-    getEvidenceStepIndex(rollout, subject),
-    now,
-  );
-  const open = [...before.open, ...opened];
+  const { warmUp, labelled } = trackPodWarmUp(rollout, metric.warmUp, scraped[subject].readings, now);
+  const step = getEvidenceStepIndex(rollout, subject);
+  const open = [...before.open, ...labelled.map((reading) => ({ ...reading, step }))];
   const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchedUserTraffic(rollout) || isOneSided) {
@@ -109,7 +112,7 @@ const toUnalignedScrapeCounts = (
   reference: readonly ScrapeReading[],
 ): readonly ReadingPair[] => {
   const noCounts = { requests: 0, failures: [], counts: {} };
-  const noReference = { reference: null, referenceRequests: 0, msByPod: {} };
+  const noReference = { reference: null, referenceRequests: 0 };
   const step = open.at(-1)?.step ?? 0;
   return [
     ...reference.map(
@@ -254,47 +257,15 @@ const isOtherVersionWithoutTraffic = ({ traffic, plan }: Rollout, subject: Versi
   plan.abilities.unit === 'requests' && traffic.wanted.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
 
 export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): number =>
-  subject === 'canary' ? plan.steps.length : RETURN_STEPS;
+  subject === 'canary' ? plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) : RETURN_STEPS;
 
 /**
  * Returns the index of the step that new evidence belongs to. While the canary scales up for the next step, this is
- * still the step of the current weight.
+ * still the step of the current weight. Full load counts as a step after the last one.
  */
-export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): number =>
-  subject === 'canary'
-    ? Math.max(0, Math.min(rollout.step, rollout.steps.length - 1))
-    : Number(isOtherVersionWithoutTraffic(rollout, subject));
-
-// New pods are slow at first because of empty caches, lazy connections and JIT compilation. Routers do not count by
-// pod, so the warm-up applies to the whole version, and restarts whenever it gets more ready pods.
-
-/**
- * How long new pods need to warm up. After `started` milliseconds, a severe slowdown can fail the analysis. After
- * `warm` milliseconds, any relevant slowdown can.
- */
-const WARM_UP_MS = { started: 30_000, warm: 120_000 } as const;
-/** Each pod also needs this many requests to warm up, however long they take to arrive. */
-const WARM_UP_REQUESTS_PER_POD = 20;
-
-const classifyPodWarmUpStage = ({ since, pods, requests }: WarmUp, { from }: ScrapeReading): OpenReading['warmth'] => {
-  if (from - since < WARM_UP_MS.started || requests < WARM_UP_REQUESTS_PER_POD * pods) return 'cold';
-  return from - since < WARM_UP_MS.warm ? 'started' : 'warm';
-};
-
-/** Labels each new scrape of the version under test with its step, and with how far the pods had warmed up. */
-const trackPodWarmUp = (
-  rollout: Rollout,
-  before: WarmUp | undefined,
-  readings: readonly ScrapeReading[],
-  step: number,
-  now: Ms,
-): { readonly warmUp: WarmUp; readonly opened: readonly OpenReading[] } => {
-  const pods = Math.max(1, rollout.observation?.[getVersionUnderTest(rollout)]?.ready ?? before?.pods ?? 1);
-  let warmUp = before === undefined || pods > before.pods ? { since: now, pods, requests: 0 } : { ...before, pods };
-  const newReadings = readings.map((reading) => {
-    const warmth = classifyPodWarmUpStage(warmUp, reading);
-    warmUp = { ...warmUp, requests: warmUp.requests + (reading.to > warmUp.since ? reading.requests : 0) };
-    return { ...reading, step, warmth };
-  });
-  return { warmUp, opened: newReadings };
+export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): number => {
+  const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
+  if (subject === 'stable') return Number(hasAllTraffic);
+  if (hasAllTraffic && isCanaryAnalysedAtFullLoad(rollout.plan)) return rollout.plan.steps.length;
+  return Math.max(0, Math.min(rollout.step, rollout.steps.length - 1));
 };

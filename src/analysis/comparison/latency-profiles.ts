@@ -57,6 +57,7 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMome
   const bounds = listHistogramBoundsInCounts(counts).filter(
     (bound) => toRouteCountKey(toSlowRequestCountKey(bound), route) in counts,
   );
+  if (bounds.length === 0) return { sum: getRouteCount(counts, LATENCY_SUM_KEY, route), middles: 0, squares: 0 };
   const requestsAbove = [
     getRouteCount(counts, REQUESTS_KEY, route),
     ...bounds.map((bound) => getRouteCount(counts, toSlowRequestCountKey(bound), route)),
@@ -147,13 +148,59 @@ export const updateLatencyProfiles = (
   pairs: readonly ReadingPair[],
   history: RouteCounts,
 ): LatencyProfiles =>
-  pairs.reduce(({ recent, at, started, warm }, { subject, reference, to, warmth }) => {
+  pairs.reduce((profiles, { subject, reference, to, warmth }) => {
+    const { recent, at, started, warm, cold = {}, overdue = {}, meanLogOdds = {} } = profiles;
     const profile = buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history);
     const decayed = scaleRouteCounts(recent, 0.5 ** (Math.max(0, to - at) / HALF_LIFE_MS));
+    const addProfileIf = (counts: RouteCounts, ...warmths: readonly ReadingPair['warmth'][]): RouteCounts =>
+      warmths.includes(warmth) ? addRouteCounts([counts, profile]) : counts;
     return {
       recent: addRouteCounts([decayed, profile]),
       at: Math.max(at, to),
-      started: warmth === 'cold' ? started : addRouteCounts([started, profile]),
-      warm: warmth === 'warm' ? addRouteCounts([warm, profile]) : warm,
+      cold: addProfileIf(cold, 'cold'),
+      started: addProfileIf(started, 'started', 'overdue', 'warm'),
+      overdue: addProfileIf(overdue, 'overdue'),
+      warm: addProfileIf(warm, 'warm'),
+      meanLogOdds: addRouteCounts([meanLogOdds, scoreMeanLatencyByRoute(profile, history)]),
     };
   }, before ?? NO_PROFILES);
+
+/**
+ * The test of mean latency stakes this share of its score on each scrape. `tolerance` is the canary's allowed multiple
+ * of stable's mean. `maxRatio` limits what one scrape with an outlier can contribute.
+ */
+const MEAN_TEST = { stake: 0.8, tolerance: 1.1, maxRatio: 10 } as const;
+const MEAN_LOG_ODDS_KEY = 'log-odds';
+
+/**
+ * Returns each route's log evidence from one scrape that the mean latency is higher. Latency is never negative, so the
+ * ratio of the observed mean to the allowed mean is an evidence score for any distribution (Markov's inequality).
+ * Stable's mean is the higher of two estimates, so that a few fast requests do not set the standard.
+ */
+const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): RouteCounts => {
+  const logOdds: Record<string, number> = {};
+  for (const route of listHttpRoutesInRequestCounts(profile)) {
+    const requests = getRouteCount(profile, REQUESTS_KEY, route);
+    const referenceMean = Math.max(
+      getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests,
+      getRouteCount(history, LATENCY_SUM_KEY, route) / Math.max(1, getRouteCount(history, REQUESTS_KEY, route)),
+    );
+    if (requests < 1 || !(referenceMean > 0)) continue;
+    const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / (MEAN_TEST.tolerance * referenceMean);
+    const factor = 1 - MEAN_TEST.stake + MEAN_TEST.stake * Math.min(MEAN_TEST.maxRatio, ratio);
+    logOdds[toRouteCountKey(MEAN_LOG_ODDS_KEY, route)] = Math.log(factor);
+  }
+  return logOdds;
+};
+
+/** Keeps the evidence score finite. */
+const MAX_LOG_ODDS = 27;
+
+/** Returns the evidence score for a higher mean latency. All routes together and single routes each have half the weight. */
+export const computeMeanLatencyScore = ({ meanLogOdds = {} }: LatencyProfiles): number => {
+  const logs = Object.values(meanLogOdds);
+  if (logs.length === 0) return 1;
+  const toScore = (log: number): number => Math.exp(Math.min(MAX_LOG_ODDS, log));
+  const allRoutesScore = toScore(logs.reduce((sum, log) => sum + log, 0));
+  return (allRoutesScore + logs.reduce((sum, log) => sum + toScore(log), 0) / logs.length) / 2;
+};

@@ -10,28 +10,18 @@ import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidenc
 /** Only the latest steps are kept, because the state must fit into a ConfigMap however many steps the plan has. */
 const MAX_STORED_STEPS = 10;
 
-const MAX_STORED_PODS = 5;
-
-const keepLongestObservedPods = (msByPod: RouteCounts): RouteCounts =>
-  Object.fromEntries(
-    Object.entries(msByPod)
-      .sort(([, a], [, b]) => b - a)
-      .slice(0, MAX_STORED_PODS),
-  );
-
 export const addStepResponses = (
   { plan }: Rollout,
   before: readonly StepResponses[],
   pairs: readonly ReadingPair[],
 ): readonly StepResponses[] => {
   let steps = before;
-  for (const { step, subject, reference, referenceRequests, msByPod } of pairs) {
+  for (const { step, subject, reference, referenceRequests } of pairs) {
     const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
     if (reference === null || weight === 1) continue;
     const existing = steps.find((entry) => entry.step === step);
     const updated = {
       step,
-      msByPod: keepLongestObservedPods(addRouteCounts([existing?.msByPod ?? {}, msByPod])),
       canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
       stable: addRouteCounts([existing?.stable ?? {}, reference.counts]),
       due: (existing?.due ?? 0) + (referenceRequests * weight) / (1 - weight),

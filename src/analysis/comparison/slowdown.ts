@@ -1,6 +1,6 @@
 // Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
 // a change from 21 ms to 24 ms can move every request across a bucket boundary.
-import type { LatencyProfiles } from '../../model/metric.ts';
+import type { LatencyProfiles, MetricState } from '../../model/metric.ts';
 import {
   getRouteCount,
   LATENCY_SUM_KEY,
@@ -11,7 +11,8 @@ import {
   sumCountsOverHttpRoutes,
   toSlowRequestCountKey,
 } from '../../model/readings.ts';
-import type { LatencySpec } from '../../model/spec.ts';
+import type { LatencySpec, MetricSpec } from '../../model/spec.ts';
+import { computeKlDivergence } from './evidence.ts';
 import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEYS } from './latency-profiles.ts';
 import { scorePoissonExcess } from './poisson.ts';
 
@@ -33,6 +34,8 @@ const SIGNIFICANCE_LIMITS = { errors: 3, tail: Math.log(1000), bound: Math.log(5
  * fall into one bucket.
  */
 const MIN_RELATIVE_SPREAD = 0.25;
+/** Without buckets the spread is unknown. It is assumed to equal the mean, as in an exponential distribution. */
+const SPREAD_WITHOUT_BUCKETS = 1;
 
 export type Slowdown =
   /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
@@ -58,13 +61,22 @@ export const getMsPerHistogramUnit = ({ unit, histogram }: LatencySpec): number 
   return /_(?:seconds|secs?|s)_bucket\b/.test(histogram) ? 1000 : null;
 };
 
+/** True for a latency metric without histogram buckets, of which only the means are compared. */
+export const hasOnlyMeanLatency = (spec: MetricSpec, { streams }: Pick<MetricState, 'streams'>): boolean =>
+  spec.kind === 'latency' && streams[0]?.bound === null;
+
 interface SlowdownThreshold {
   readonly factor: number;
   /** The minimum latency increase, in the histogram's unit. */
   readonly minIncrease: number;
   /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
   readonly needsSignificance: boolean;
+  readonly repairedShares: RepairedShares;
 }
+
+/** For each route that the canary repairs, the share of its requests that only stable fails. */
+type RepairedShares = ReadonlyMap<string, number>;
+const NO_REPAIRS: RepairedShares = new Map();
 
 interface MeanLatencyComparison {
   readonly route: string;
@@ -77,6 +89,8 @@ interface MeanLatencyComparison {
 
 const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
   const requests = getRouteCount(profile, REQUESTS_KEY, route);
+  const hasBuckets = getRouteCount(profile, VARIANCE_KEYS.sum, route) > 0;
+  const minSpread = hasBuckets ? MIN_RELATIVE_SPREAD : SPREAD_WITHOUT_BUCKETS;
   const [subjectStats, referenceStats] = [(countName: string): string => countName, toReferenceVersionCountKey].map(
     (toKey) => {
       const getMean = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
@@ -84,7 +98,7 @@ const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLaten
         mean: getMean(LATENCY_SUM_KEY),
         variance: Math.max(
           getMean(VARIANCE_KEYS.squares) - getMean(VARIANCE_KEYS.sum) ** 2,
-          (MIN_RELATIVE_SPREAD * getMean(LATENCY_SUM_KEY)) ** 2,
+          (minSpread * getMean(LATENCY_SUM_KEY)) ** 2,
         ),
       };
     },
@@ -110,14 +124,24 @@ const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLa
   };
 };
 
-const findMeanLatencySlowdown = (
-  profile: RouteCounts,
-  { factor, minIncrease, needsSignificance }: SlowdownThreshold,
-  byRoute: boolean,
-): Slowdown | null => {
-  const routes = listHttpRoutesInRequestCounts(profile)
+const listRouteMeanLatencies = (profile: RouteCounts): readonly MeanLatencyComparison[] =>
+  listHttpRoutesInRequestCounts(profile)
     .map((route) => compareRouteMeanLatency(profile, route))
     .filter(({ requests }) => requests > 0);
+
+/** Returns the mean latency of both versions for the same mix of routes, or null if the profile has no requests. */
+export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison | null => {
+  const routes = listRouteMeanLatencies(profile);
+  return routes.length === 0 ? null : combineRouteLatencies(routes);
+};
+
+const findMeanLatencySlowdown = (
+  profile: RouteCounts,
+  { factor, minIncrease, needsSignificance, repairedShares }: SlowdownThreshold,
+  byRoute: boolean,
+): Slowdown | null => {
+  // Stable's mean on a route that it fails says nothing about how long a successful response takes.
+  const routes = listRouteMeanLatencies(profile).filter(({ route }) => !repairedShares.has(route));
   const isSlower = ({ requests, subject, reference, variance }: MeanLatencyComparison): boolean => {
     const minDifference = Math.max(minIncrease, (factor - 1) * reference);
     const lowerConfidenceBound = subject - reference - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
@@ -147,55 +171,71 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
  * Detects a slower latency tail. The version under test must have more requests above some bound than the other version
  * has above a much lower bound. A small shift across one bucket boundary cannot cause that.
  */
-const findTailLatencySlowdown = (profile: RouteCounts, { factor, minIncrease }: SlowdownThreshold): Slowdown | null => {
-  const minSlowRequests = Math.max(
-    MIN_SLOWDOWN_REQUESTS,
-    MIN_TAIL_SHARE * sumCountsOverHttpRoutes(profile, REQUESTS_KEY),
-  );
+const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
+  const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const requests = sumCountsOverHttpRoutes(profile, REQUESTS_KEY);
+  const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests);
   const isSlower = (bound: number): boolean => {
     const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
-      const expected = getRouteCount(profile, toReferenceVersionCountKey(toSlowRequestCountKey(lower)), '');
       const isApart = bound >= factor * lower && bound - lower >= minIncrease;
-      return (
-        isApart &&
-        slowRequests >= minSlowRequests &&
-        scorePoissonExcess(slowRequests, 1.5 * expected + 1) >= SIGNIFICANCE_LIMITS.tail
-      );
+      const expected = countReferenceMisses(profile, lower, repairedShares);
+      // The allowance is at most 2% of all requests, because long polls can make `expected` very large.
+      const allowed = expected + Math.min(expected / 2, requests / 50) + 1;
+      if (!isApart || slowRequests < minSlowRequests || slowRequests <= allowed) return false;
+      const logOdds = requests * computeKlDivergence(Math.min(1, slowRequests / requests), allowed / requests);
+      return !needsSignificance || logOdds >= SIGNIFICANCE_LIMITS.tail;
     });
   };
   return listHistogramBoundsInCounts(profile).some(isSlower) ? { kind: 'tail' } : null;
 };
 
-const findSlowdownAboveBound = (profile: RouteCounts, bound: number, needsSignificance: boolean): Slowdown | null => {
+/**
+ * Counts the requests that the other version did not serve successfully within a bound. Besides its slow requests,
+ * these are the ones that it fails and the version under test does not.
+ */
+const countReferenceMisses = (profile: RouteCounts, bound: number, repairedShares: RepairedShares): number => {
+  let misses = getRouteCount(profile, toReferenceVersionCountKey(toSlowRequestCountKey(bound)), '');
+  for (const [route, share] of repairedShares) misses += share * getRouteCount(profile, REQUESTS_KEY, route);
+  return misses;
+};
+
+const findSlowdownAboveBound = (
+  profile: RouteCounts,
+  bound: number,
+  { needsSignificance, repairedShares }: SlowdownThreshold,
+): Slowdown | null => {
   const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
-  const expected = getRouteCount(profile, toReferenceVersionCountKey(toSlowRequestCountKey(bound)), '');
+  const expected = countReferenceMisses(profile, bound, repairedShares);
   const minScore = needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0;
   return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > minScore ? { kind: 'tail' } : null;
 };
 
-const buildSlowdownThreshold = (spec: LatencySpec, factor: number, needsSignificance: boolean): SlowdownThreshold => {
+const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShares): SlowdownThreshold => {
   const ms = getMsPerHistogramUnit(spec);
-  return { factor, needsSignificance, minIncrease: ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms };
+  const minIncrease = ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms;
+  return { factor: RELEVANT_SLOWDOWN.factor, minIncrease, needsSignificance: true, repairedShares };
 };
 
 const findMeanOrTailSlowdown = (
   spec: LatencySpec,
   profile: RouteCounts,
-  factor: number,
-  needsSignificance = true,
+  threshold: SlowdownThreshold,
 ): Slowdown | null => {
-  const threshold = buildSlowdownThreshold(spec, factor, needsSignificance);
   const byRoute = spec.signals?.off.includes('per-route') === false;
   return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
 };
+
+/** True if the newest requests of the version under test are noticeably slower than the other version's. */
+export const isSlowNow = (spec: LatencySpec, { recent }: LatencyProfiles): boolean =>
+  findMeanOrTailSlowdown(spec, recent, buildSlowdownThreshold(spec, NO_REPAIRS)) !== null;
 
 /**
  * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds. The report shows it regardless
  * of the evidence score.
  */
 export const findReportableSlowdown = (spec: LatencySpec, { started }: LatencyProfiles): Slowdown | null =>
-  findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, RELEVANT_SLOWDOWN.factor, true), false);
+  findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, NO_REPAIRS), false);
 
 export interface SlowdownContext {
   /** The latency bounds that are analysed. */
@@ -207,24 +247,41 @@ export interface SlowdownContext {
   readonly isSameImage: boolean;
   /** True if a suspect metric has already delayed the next step for the maximum time. */
   readonly isHeldLongEnough: boolean;
+  readonly repairedShares?: RepairedShares | undefined;
 }
+
+/** A pod is still warming up if its extra latency has fallen below this share of what it was at first. */
+const MAX_REMAINING_SHARE_WHILE_WARMING = 0.85;
+const MIN_REQUESTS_FOR_TREND = 30;
+
+/** True if pods that should be warm by now are about as slow as they were when they were cold. */
+const hasStayedAsSlow = (cold: RouteCounts, overdue: RouteCounts): boolean => {
+  const [first, later] = [compareMeanLatency(cold), compareMeanLatency(overdue)];
+  if (first === null || later === null || Math.min(first.requests, later.requests) < MIN_REQUESTS_FOR_TREND)
+    return false;
+  const computeExtraShare = ({ subject, reference }: MeanLatencyComparison): number => subject / reference - 1;
+  return computeExtraShare(later) >= MAX_REMAINING_SHARE_WHILE_WARMING * computeExtraShare(first);
+};
 
 export const classifySlowdown = (
   spec: LatencySpec,
-  { recent, started, warm }: LatencyProfiles,
-  { bounds, isSameImage, isHeldLongEnough }: SlowdownContext,
+  { recent, started, warm, cold = {}, overdue = {} }: LatencyProfiles,
+  { bounds, isSameImage, isHeldLongEnough, repairedShares = NO_REPAIRS }: SlowdownContext,
 ): SlowdownState => {
   const { bound } = spec;
-  const findRelevantSlowdown = (profile: RouteCounts, needsSignificance = true): Slowdown | null =>
-    (bound === null ? null : findSlowdownAboveBound(profile, bound, needsSignificance)) ??
-    (bounds.some((streamBound) => streamBound !== bound)
-      ? findMeanOrTailSlowdown(spec, profile, RELEVANT_SLOWDOWN.factor, needsSignificance)
-      : null);
+  const relevant = buildSlowdownThreshold(spec, repairedShares);
+  const findRelevantSlowdown = (profile: RouteCounts, needsSignificance = true): Slowdown | null => {
+    const threshold = { ...relevant, needsSignificance };
+    const slowdownAboveBound = bound === null ? null : findSlowdownAboveBound(profile, bound, threshold);
+    const isOnlyUserBound = bound !== null && bounds.every((streamBound) => streamBound === bound);
+    return slowdownAboveBound ?? (isOnlyUserBound ? null : findMeanOrTailSlowdown(spec, profile, threshold));
+  };
   const severeSlowdown =
     isSameImage || findRelevantSlowdown(started) === null
       ? null
-      : findMeanOrTailSlowdown(spec, started, RELEVANT_SLOWDOWN.gross);
-  const lastingSlowdown = findRelevantSlowdown(warm) ?? severeSlowdown;
+      : findMeanOrTailSlowdown(spec, started, { ...relevant, factor: RELEVANT_SLOWDOWN.gross });
+  const overdueSlowdown = hasStayedAsSlow(cold, overdue) ? findRelevantSlowdown(overdue) : null;
+  const lastingSlowdown = findRelevantSlowdown(warm) ?? overdueSlowdown ?? severeSlowdown;
   if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
   const slowdown =
     findRelevantSlowdown(recent) ??

@@ -1,10 +1,18 @@
 // Detects requests that the canary never responds to. An app counts a request when it ends, so a hanging version shows
-// no failures, only fewer requests than its weight should send it. Traffic that bypasses the router also lowers the
-// canary's share. The two causes differ in how that share changes as the weight rises.
+// no failures, only fewer requests than its weight should send it. Traffic that bypasses the route also lowers the
+// canary's share, but only hanging requests are missing from the service's total.
 import type { StepTraffic, TrafficCounts } from '../../model/metric.ts';
 import type { Plan } from '../../model/plan.ts';
+import { REQUESTS_KEY } from '../../model/readings.ts';
+import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Signals } from '../../model/signals.ts';
+import { formatCount, formatRatio } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
+import { findExplainingRecheck } from '../recheck/doubt.ts';
+import { countAllRequests } from '../recheck/symptom.ts';
+import { scorePoissonShortfall } from './poisson.ts';
+import type { SignalEvidence } from './signal-evidence.ts';
+import { getMetricCalibration } from './verdict.ts';
 
 /** An idle canary is only suspicious once it should have served at least this many requests. */
 const MIN_EXPECTED_REQUESTS = 20;
@@ -73,125 +81,97 @@ export const findCanaryIdlePeriod = (
 };
 
 /**
- * The response rates that the test for hanging requests considers. `bad` lists the possible rates of a hanging canary.
- * `good` lists the apparent rates of a healthy canary, which can differ from 1 because scrapes and weights are not
- * exact.
+ * True if the canary's requests are counted completely, and follow its weight. Counter drops, unmonitored periods and
+ * `ignore-first` leave served requests uncounted. With `sticky`, the canary's share lags behind its weight.
  */
-const RESPONSE_RATE_HYPOTHESES = { bad: [0.02, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8], good: [0.95, 1, 1.1] } as const;
-/** The possible shares of all traffic that goes through the router, each with its prior probability. */
-const ROUTED_SHARE_PRIORS = [
-  [1, 0.6],
-  [0.9, 0.1],
-  [0.8, 0.1],
-  [0.7, 0.1],
-  [0.5, 0.1],
-] as const;
-/** The prior probability that requests only start to hang after the first step. */
-const LATE_ONSET_PRIOR = 0.1;
-const ROUTED_SHARE_GRID = Array.from({ length: 200 }, (_, index) => (index + 1) / 200);
-/**
- * The measured ratio of canary to stable requests in a step is assumed to have at least this relative error, however
- * many requests the step has.
- */
-const MIN_RELATIVE_ERROR = 0.03;
+const areRequestCountsReliable = ({ plan, unwatched }: Rollout, { isPartial }: MetricState): boolean =>
+  isPartial !== true &&
+  unwatched.length === 0 &&
+  plan.judgement.ignoreFirstMs === 0 &&
+  plan.target.sticky === undefined;
 
-/**
- * The hypothesis that the canary responds to only `responseRate` of its requests from step `from` on. Requests may
- * start to hang in a later step, because a resource leak takes time to show.
- */
-interface HangingHypothesis {
-  readonly responseRate: number;
-  readonly from: number;
-}
+/** With this many expected canary requests, the routed share has a standard error of about 5%. */
+const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;
 
-const getResponseRateInStep = ({ responseRate, from }: HangingHypothesis, index: number): number =>
-  index < from ? 1 : responseRate;
-
-/**
- * Computes the log-likelihood of the observed traffic split, assuming that `routedShare` of all requests go through the
- * router.
- */
-const computeTrafficSplitLogLikelihood = (
-  steps: readonly WeightedStepTraffic[],
-  routedShare: number,
-  hypothesis: HangingHypothesis,
-): number =>
-  sumOverSteps(steps, ({ canary, stable, weight }, index) => {
-    const answers = getResponseRateInStep(hypothesis, index);
-    const share = (routedShare * weight * answers) / (routedShare * weight * answers + 1 - routedShare * weight);
-    const information = (canary * stable) / Math.max(1, canary + stable);
-    return (canary * Math.log(share) + stable * Math.log1p(-share)) / (1 + information * MIN_RELATIVE_ERROR ** 2);
-  });
-
-/**
- * True if the request rate of both versions together has dropped since the first step. This tells hanging requests
- * apart from users that a session or a connection keeps on stable. Both lower the canary's share, but only hanging
- * requests are missing from the total.
- */
-const hasTotalRequestRateDropped = (steps: readonly WeightedStepTraffic[], hypothesis: HangingHypothesis): boolean => {
-  const [first] = steps;
-  if (first === undefined) return false;
-  const getRequestRate = (step: WeightedStepTraffic): number => (step.canary + step.stable) / step.ms;
-  const getMissingRate = (step: WeightedStepTraffic, index: number): number =>
-    (step.canary * (1 / getResponseRateInStep(hypothesis, index) - 1)) / step.ms;
-  return steps.some((step, index) => {
-    const drop = getRequestRate(first) - getRequestRate(step);
-    const standardError = Math.sqrt(getRequestRate(first) / first.ms + getRequestRate(first) / step.ms);
-    return (
-      index >= hypothesis.from &&
-      drop >= (getMissingRate(step, index) - getMissingRate(first, 0)) / 2 &&
-      drop >= 3 * standardError
-    );
-  });
+/** Returns the share of the service's requests that followed the weight, or null if it cannot be measured yet. */
+export const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
+  if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
+  const steps = attachStepWeights(metric.traffic.steps, rollout.plan);
+  const expected = sumOverSteps(steps, ({ canary, stable, weight }) => weight * (canary + stable));
+  if (expected < MIN_REQUESTS_FOR_ROUTED_SHARE) return null;
+  return Number(Math.min(1, sumOverSteps(steps, ({ canary }) => canary) / expected).toFixed(2));
 };
 
-export interface UnansweredEvidence {
-  readonly odds: number;
-  /** The estimated share of its requests that the canary responds to. */
-  readonly responseRate: number;
+/** A healthy canary may serve this share of its expected requests, because scrapes and weights are not exact. */
+const MIN_HEALTHY_RESPONSE_RATE = 0.85;
+const MIN_LOG_ODDS_OF_SHORTFALL = Math.log(100);
+const MAX_LOG_ODDS = 27;
+
+/** The responses of both versions in a period, and the requests that they would be if the canary's shortfall hangs. */
+interface ServiceTotal {
+  readonly ms: Ms;
+  readonly responses: number;
+  readonly requests: number;
 }
 
 /**
- * Computes the evidence that some of the canary's requests get no response. Returns null if there is no sign of that.
+ * Returns the log-likelihood ratio that the requests which the canary lacks are missing from the service's total. The
+ * null hypothesis is a constant rate of responses. Under the alternative, the rate of requests is constant instead.
  */
-export const findUnansweredRequestEvidence = (
-  traffic: TrafficCounts,
-  plan: Pick<Plan, 'steps'>,
-): UnansweredEvidence | null => {
-  const steps = attachStepWeights(traffic.steps, plan);
-  if (
-    steps.length < 2 ||
-    sumOverSteps(steps, ({ canary }) => canary) >= 0.9 * sumOverSteps(steps, estimateExpectedCanaryRequests)
-  )
-    return null;
-  // The null hypothesis, that no requests hang, is given its best-fitting parameters. They are at least as likely as
-  // the true ones, so the evidence against the canary is never overstated.
-  const nullLogLikelihood = Math.max(
-    ...RESPONSE_RATE_HYPOTHESES.good.flatMap((answers) =>
-      ROUTED_SHARE_GRID.map((routedShare) =>
-        computeTrafficSplitLogLikelihood(steps, routedShare, { responseRate: answers, from: 0 }),
-      ),
-    ),
+const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number => {
+  const getResponseRate = ({ responses, requests }: ServiceTotal): number => responses / requests;
+  const activePeriods = periods.filter(({ responses }) => responses > 0);
+  const totalMs = activePeriods.reduce((sum, { ms }) => sum + ms, 0);
+  const meanRate = activePeriods.reduce((sum, period) => sum + period.ms * getResponseRate(period), 0) / totalMs;
+  return activePeriods.reduce(
+    (sum, period) => sum + period.responses * Math.log(getResponseRate(period) / meanRate),
+    0,
   );
-  const alternatives = RESPONSE_RATE_HYPOTHESES.bad
-    .flatMap((answers) => steps.map((_, from): HangingHypothesis => ({ responseRate: answers, from })))
-    .map((hypothesis) => {
-      const fits = ROUTED_SHARE_PRIORS.map(([routedShare, prior]) => ({
-        prior,
-        fit: computeTrafficSplitLogLikelihood(steps, routedShare, hypothesis),
-      }));
-      const prior =
-        (hypothesis.from === 0 ? 1 - LATE_ONSET_PRIOR : LATE_ONSET_PRIOR / (steps.length - 1)) /
-        RESPONSE_RATE_HYPOTHESES.bad.length;
-      const odds =
-        prior *
-        fits.reduce(
-          (sum, candidate) => sum + candidate.prior * Math.exp(Math.min(30, candidate.fit - nullLogLikelihood)),
-          0,
-        );
-      return { hypothesis, odds, fit: Math.max(...fits.map(({ fit }) => fit)) };
-    });
-  const [best] = alternatives.toSorted((a, b) => b.fit - a.fit);
-  if (best === undefined || !hasTotalRequestRateDropped(steps, best.hypothesis)) return null;
-  return { odds: alternatives.reduce((sum, { odds }) => sum + odds, 0), responseRate: best.hypothesis.responseRate };
+};
+
+/** Returns the evidence that some of the canary's requests get no response, or null if it serves its share. */
+export const findUnansweredEvidence = (rollout: Rollout, metric: MetricState): SignalEvidence | null => {
+  const { plan } = rollout;
+  if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
+  const routedShare = plan.profile?.routedShare ?? 1;
+  // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
+  const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
+  const steps = attachStepWeights(metric.traffic.steps, plan)
+    .filter(({ step }) => (rollout.steps[step]?.startedAt ?? 0) >= (recheck?.since ?? 0))
+    .map((step) => ({ ...step, weight: step.weight * routedShare }));
+  const answered = sumOverSteps(steps, ({ canary }) => canary);
+  const due = sumOverSteps(steps, estimateExpectedCanaryRequests);
+  if (scorePoissonShortfall(answered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
+
+  const { traffic: history } = getMetricCalibration(plan.judgement, metric.name);
+  const withoutCanary =
+    recheck?.baseline == null
+      ? history
+      : { requests: countAllRequests(recheck.baseline.counts), ms: recheck.baseline.ms };
+  const totals = steps.map((step): ServiceTotal => {
+    const { ms, canary, stable } = step;
+    return {
+      ms,
+      responses: canary + stable,
+      requests: Math.max(canary, estimateExpectedCanaryRequests(step)) + stable,
+    };
+  });
+  const latest = totals.at(-1);
+  // Without a shortfall at the current weight, a recheck has nothing to observe.
+  if (latest === undefined || latest.responses === 0 || latest.requests === latest.responses) return null;
+  if (withoutCanary !== undefined) totals.push({ ...withoutCanary, responses: withoutCanary.requests });
+  const logOdds = scoreRequestsMissingFromTotal(totals) / (history?.dispersion ?? 1);
+  return {
+    cause: 'unanswered',
+    odds: Math.exp(Math.min(MAX_LOG_ODDS, logOdds)),
+    failures: due - answered,
+    text: `about ${formatRatio(Number((1 - answered / due).toFixed(2)))} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the others are missing from the service's total`,
+    symptom: {
+      signal: 'unanswered',
+      countName: REQUESTS_KEY,
+      route: null,
+      degraded: latest.responses / latest.ms,
+      healthy: latest.requests / latest.ms,
+    },
+  };
 };

@@ -11,7 +11,6 @@ import { classifyStatusMatcher, isServerError } from '../../promql/statuses.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { getVersionUnderTest, type SampleLookup } from '../metric-state.ts';
 import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
-import { SIGNAL_THRESHOLD_FACTOR } from './preset-verdicts.ts';
 import { getMetricCalibration } from './verdict.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
@@ -20,6 +19,8 @@ import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
  * the extra test from adding many false rollbacks.
  */
 const UNCOUNTED_ERROR_TOLERANCE = 2;
+/** This test guards against a wrong selector. It is not part of the evidence score, and so needs more evidence. */
+const THRESHOLD_FACTOR = 3;
 
 /** True if a metric already checks 5xx responses itself. */
 const checksServerErrorStatuses = (spec: MetricSpec): boolean => {
@@ -171,7 +172,7 @@ export const applyUncountedErrorsToVerdict = (
   };
   const observation = { step: 0, subject: canary, reference: stable, frozen: null };
   const odds = computeEvidenceScore(updateEvidence(NO_EVIDENCE, observation, settings), settings);
-  const threshold = SIGNAL_THRESHOLD_FACTOR * rollbackOdds;
+  const threshold = THRESHOLD_FACTOR * rollbackOdds;
   const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
   if (odds >= threshold) return { kind: 'failed', odds, explanation };
   return odds >= holdOdds && suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds, explanation } : verdict;

@@ -1,9 +1,11 @@
 import type { Evidence, EvidenceStart } from '../../model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../model/plan.ts';
+import type { Symptom } from '../../model/recheck.ts';
 import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../model/rollout.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../../util/format.ts';
 import type { VersionRole } from '../../util/units.ts';
+import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';
 import { estimateReferenceDispersion } from '../service/overdispersion.ts';
 import {
@@ -13,7 +15,14 @@ import {
   findRiskRatioUpperBound,
   findStepWithStrongestEvidence,
 } from './evidence.ts';
-import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN, type SlowdownState } from './slowdown.ts';
+import type { SignalEvidence } from './signal-evidence.ts';
+import {
+  compareMeanLatency,
+  getMsPerHistogramUnit,
+  hasOnlyMeanLatency,
+  RELEVANT_SLOWDOWN,
+  type SlowdownState,
+} from './slowdown.ts';
 
 const getOtherVersion = (version: VersionRole): VersionRole => (version === 'stable' ? 'canary' : 'stable');
 const CAPITALISED_VERSION_NAMES: Readonly<Record<VersionRole, string>> = { canary: 'The canary', stable: 'Stable' };
@@ -26,6 +35,18 @@ export interface MetricInput {
   readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency'>;
   /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
   readonly isQuiet?: boolean;
+  /** The evidence of a preset's further signals. The remaining fields are unset in a forecast or a backtest. */
+  readonly signalEvidence?: readonly SignalEvidence[];
+  /** For each route that the canary repairs, the share of its requests that only stable fails. */
+  readonly repairedShares?: ReadonlyMap<string, number>;
+  readonly assessSymptom?: (symptom: Symptom) => SymptomAssessment;
+}
+
+/** One of a preset's further signals, with its weight in the metric's evidence score. */
+export interface ScoredSignal extends Pick<SignalEvidence, 'cause' | 'odds' | 'text'> {
+  readonly weight: number;
+  readonly rollbackScore: number;
+  readonly assessment: SymptomAssessment;
 }
 
 /** The settings and rollout position that all metrics of one poll share. */
@@ -36,6 +57,8 @@ export interface AnalysisContext {
   readonly steps: number;
   /** The index of the current step. If unset, the step that was counted last is used. */
   readonly step?: number;
+  /** The step index under which the canary is analysed with all traffic. Unset in a forecast or a backtest. */
+  readonly fullLoadStep?: number;
   /** True if the weight has already been held for the maximum time while waiting for evidence. */
   readonly isHeldLongEnough: boolean;
   /** True if the current step is the last one, in which `require-evidence` must be satisfied. */
@@ -66,6 +89,14 @@ export interface ScoredMetric extends MetricInput {
    * test fails a large share of its requests.
    */
   readonly unadjustedScore: number;
+  /** The step from which on the error rate is obviously higher, whatever the evidence score. Null if there is none. */
+  readonly obviousFailure: EvidenceStart | null;
+  /** Whether the error rate or the latency may have another cause than the new version. */
+  readonly assessment: SymptomAssessment;
+  /** True if the mean latency contributes more to the score than the histogram's bounds. */
+  readonly isMeanStrongest: boolean;
+  /** The further signal that contributes most to the score, or null if the error rate does. */
+  readonly strongestSignal: ScoredSignal | null;
   /**
    * The error or latency test in which both versions may be above the user's `ceiling`, or null if there is none. A
    * breach that both versions share is no reason for a rollback.
@@ -118,7 +149,9 @@ const formatRateComparison = (
  * step.
  */
 const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { strongestStream } = metric;
+  const { strongestStream, strongestSignal } = metric;
+  if (strongestSignal !== null) return strongestSignal.text;
+  if (metric.isMeanStrongest) return `mean latency${formatMeanLatencies(metric, context)}`;
   const start = findStepWithStrongestEvidence(
     strongestStream.evidence,
     context.steps,
@@ -131,7 +164,10 @@ const formatRatesSinceStep = (metric: ScoredMetric, start: EvidenceStart | null,
   const { strongestStream } = metric;
   if (start === null || start === strongestStream.evidence.starts[0])
     return formatRateComparison(metric, strongestStream, strongestStream.evidence, context);
-  const since = context.subject === 'canary' ? `since step ${start.step + 1}` : 'since stable took all traffic';
+  const hasAllTraffic = context.subject === 'stable' || start.step === context.fullLoadStep;
+  const since = hasAllTraffic
+    ? `since ${formatVersionName(context.subject)} took all traffic`
+    : `since step ${start.step + 1}`;
   const counts = start.reference.requests > 0 ? start : { ...start, reference: strongestStream.evidence.reference };
   const earlierNote = counts === start ? '' : ` (${getOtherVersion(context.subject)} measured earlier)`;
   return `${formatRateComparison(metric, strongestStream, counts, context)} ${since}${earlierNote}`;
@@ -194,20 +230,27 @@ const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): str
 /** Quotes a route and replaces unsafe characters, because it comes from an untrusted metric label. */
 export const quoteRouteLabel = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
 
-/** Returns a sentence to append, such as "Mean latency on `/cart`: canary 80 ms, stable 40 ms". */
-const describeMeanLatency = ({ spec, slowdown }: ScoredMetric, { subject }: AnalysisContext): string => {
-  const meanSlowdown = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
-  if (spec.kind !== 'latency' || meanSlowdown?.kind !== 'mean') return '';
+const findMeanSlowdown = ({ slowdown }: ScoredMetric) =>
+  slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
+
+/** Formats the means of the slow route, or else the recent means of all routes: " on `/cart`: canary 80 ms, stable 40 ms". */
+const formatMeanLatencies = (metric: ScoredMetric, { subject }: AnalysisContext): string => {
+  const { spec, state } = metric;
+  const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latency?.recent ?? {});
+  if (spec.kind !== 'latency' || means === null) return ': not measured yet';
   const ms = getMsPerHistogramUnit(spec);
   const formatLatency = (value: number): string =>
     ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
-  const where = meanSlowdown.route === '' ? '' : ` on ${quoteRouteLabel(meanSlowdown.route)}`;
-  const [canary, stable] =
-    subject === 'canary'
-      ? [meanSlowdown.subject, meanSlowdown.reference]
-      : [meanSlowdown.reference, meanSlowdown.subject];
-  return `. Mean latency${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
+  const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
+  const [canary, stable] = subject === 'canary' ? [means.subject, means.reference] : [means.reference, means.subject];
+  return `${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
 };
+
+/** Returns a sentence to append to the rates of slow requests, if the mean is also higher. */
+const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): string =>
+  metric.isMeanStrongest || findMeanSlowdown(metric) === null
+    ? ''
+    : `. Mean latency${formatMeanLatencies(metric, context)}`;
 
 // --- Verdicts ---------------------------------------------------------------------
 
@@ -216,11 +259,17 @@ export const buildFailedVerdict = (
   odds: number,
   otherMetricCount: number,
   context: AnalysisContext,
-): MetricVerdict => ({
-  kind: 'failed',
-  odds,
-  explanation: `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`,
-});
+): MetricVerdict => {
+  const { strongestSignal: signal } = metric;
+  const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}`;
+  if (signal !== null)
+    return { kind: 'failed', odds, explanation: finding, cause: signal.cause, ...pickDoubt(signal.assessment) };
+  const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`;
+  return { kind: 'failed', odds, explanation, ...pickDoubt(metric.assessment) };
+};
+
+const pickDoubt = (assessment: SymptomAssessment): Pick<MetricVerdict, 'doubt'> =>
+  assessment.kind === 'doubtful' ? { doubt: assessment.doubt } : {};
 
 export const buildObviousFailureVerdict = (
   metric: ScoredMetric,
@@ -230,6 +279,7 @@ export const buildObviousFailureVerdict = (
   kind: 'failed',
   odds: metric.odds,
   explanation: `${formatRatesSinceStep(metric, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
+  ...pickDoubt(metric.assessment),
 });
 
 /** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
@@ -304,9 +354,11 @@ export const buildPassOrPendingVerdict = (
   const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.mostInformativeStream.evidence }, context);
   if (shortageVerdict !== null) return shortageVerdict;
   const isSuspect = metric.odds >= context.judgement.holdOdds;
-  const ratesText = isSuspect
-    ? describeRegressionRates(metric, context)
-    : formatRateComparison(metric, metric.mostInformativeStream, metric.mostInformativeStream.evidence, context);
+  const isMeanOnly = hasOnlyMeanLatency(metric.spec, metric.state);
+  const ratesText =
+    isSuspect || isMeanOnly
+      ? describeRegressionRates(metric, context)
+      : formatRateComparison(metric, metric.mostInformativeStream, metric.mostInformativeStream.evidence, context);
   const missingEvidence = context.isLast ? describeMissingRequiredEvidence(metric, context) : null;
   if (missingEvidence !== null) return { kind: 'pending', odds: null, explanation: `${ratesText}. ${missingEvidence}` };
   if (metric.sharedCeilingStream !== null && !isSuspect)
@@ -334,6 +386,8 @@ const describeMissingRequiredEvidence = (
 ): string | null => {
   const { requireEvidence } = judgement;
   if (requireEvidence === null || metric.spec.dryRun || subject === 'stable') return null;
+  // `require-evidence` limits a rate of slow requests, which a metric without buckets does not have.
+  if (hasOnlyMeanLatency(metric.spec, metric.state)) return null;
   const { evidence } = metric.mostInformativeStream;
   const { floor } = metric.spec;
   const bound = findRiskRatioUpperBound(evidence);
@@ -366,10 +420,11 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
   const { mostInformativeStream, calibration, spec, settings, strongestStream } = metric;
   const { subject, judgement } = context;
   const { evidence } = mostInformativeStream;
-  if (
-    metric.slowdown?.kind === 'none' &&
-    computeEvidenceScore(strongestStream.evidence, settings) >= judgement.holdOdds
-  )
+  if (metric.assessment.kind === 'explained') return 'The service had as many without the canary';
+  const hasEvidence = computeEvidenceScore(strongestStream.evidence, settings) >= judgement.holdOdds;
+  if (hasEvidence && metric.assessment.kind === 'too-small' && metric.slowdown?.kind !== 'none')
+    return "The service's total has not risen enough to blame the new version";
+  if (hasOnlyMeanLatency(spec, metric.state) || (metric.slowdown?.kind === 'none' && hasEvidence))
     return spec.kind === 'latency' && spec.bound !== null
       ? 'Requests no longer exceed `bound` more often'
       : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms`;

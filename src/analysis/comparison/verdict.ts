@@ -1,6 +1,10 @@
 import type { Evidence } from '../../model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../model/plan.ts';
+import { LATENCY_SUM_KEY } from '../../model/readings.ts';
+import type { Doubt, Symptom } from '../../model/recheck.ts';
 import type { EvidenceStream, MetricVerdict } from '../../model/rollout.ts';
+import type { SymptomAssessment } from '../recheck/doubt.ts';
+import { toStreamCountName } from '../recheck/symptom.ts';
 import { findEvidenceWithoutBurstAllowance } from '../service/dispersion-learning.ts';
 import { findObviousFailure } from './backstop.ts';
 import {
@@ -11,7 +15,9 @@ import {
   NO_EVIDENCE,
   ZERO_COUNTS,
 } from './evidence.ts';
-import { classifySlowdown, type SlowdownState } from './slowdown.ts';
+import { computeMeanLatencyScore } from './latency-profiles.ts';
+import { listSignalWeights } from './signal-evidence.ts';
+import { classifySlowdown, hasOnlyMeanLatency, type SlowdownState } from './slowdown.ts';
 import {
   type AnalysisContext,
   buildBothUnhealthyVerdict,
@@ -22,6 +28,7 @@ import {
   type EvidenceSpec,
   type MetricInput,
   type ScoredMetric,
+  type ScoredSignal,
 } from './verdict-text.ts';
 
 export type { AnalysisContext, EvidenceSpec, MetricInput } from './verdict-text.ts';
@@ -88,19 +95,20 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
       : undefined;
   const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
     calibration.part * unadjustedScore >= holdOdds;
+  // Evidence of hanging requests arrives late, because it needs a scrape of every pod. It holds the weight by itself.
+  const mayHang = ({ strongestSignal }: ScoredMetric): boolean =>
+    strongestSignal?.cause === 'unanswered' && strongestSignal.odds >= holdOdds;
   const suspectMetric =
     combinedScores.odds >= holdOdds
       ? findStrongestMetric(({ odds }) => odds)
-      : decidingMetrics.find(reliesOnAssumedBurstSize);
+      : decidingMetrics.find((metric) => reliesOnAssumedBurstSize(metric) || mayHang(metric));
   return scoredMetrics.map((metric): MetricVerdict => {
     if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
     const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
     const { rollbackScore, odds } = metric.spec.dryRun ? metric : combinedScores;
     if (metric.spec.dryRun ? rollbackScore >= rollbackOdds : metric === failingMetric)
       return buildFailedVerdict(metric, rollbackScore, otherMetricCount, context);
-    const obviousFailure =
-      metric.spec.kind === 'counted' ? findObviousFailure(metric.strongestStream.evidence, metric.spec.floor) : null;
-    if (obviousFailure !== null) return buildObviousFailureVerdict(metric, obviousFailure, context);
+    if (metric.obviousFailure !== null) return buildObviousFailureVerdict(metric, metric.obviousFailure, context);
     if (context.isHeldLongEnough) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
     if (metric.sharedCeilingStream !== null)
       return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
@@ -153,10 +161,37 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
       (a, b) => rankLatencyBoundBySlowRequests(b, input.spec) - rankLatencyBoundBySlowRequests(a, input.spec),
     )[0] ?? EMPTY_STREAM;
   const slowdown = classifyMetricSlowdown(input, context);
+  const meanScore = input.state.latency === undefined ? 1 : computeMeanLatencyScore(input.state.latency);
+  const meanWeight = getMeanLatencyWeight(input);
+  const addMeanScore = (score: number): number => (1 - meanWeight) * score + meanWeight * meanScore;
+  const streamsScore = computeWeightedMean(computeStreamScore);
+  const obviousFailure =
+    input.spec.kind === 'counted' ? findObviousFailure(strongestStream.evidence, input.spec.floor) : null;
+  const isMeanStrongest = meanWeight * meanScore > (1 - meanWeight) * streamsScore;
+  const suspectIndexes = streams.flatMap((stream, index) => {
+    const isSuspect = obviousFailure !== null || computeStreamScore(stream) >= judgement.holdOdds;
+    return isSuspect ? [index] : [];
+  });
+  const symptoms = listMainSymptoms(input, suspectIndexes, meanWeight > 0 && meanScore >= judgement.holdOdds, slowdown);
+  // The user's `ceiling` is an absolute limit, which applies whatever the cause.
+  const isAboveCeiling =
+    getStreamSettings(strongestStream).ceiling !== null &&
+    computeEvidenceOfExceedingCeiling(strongestStream.evidence, 'subject', steps) >= judgement.rollbackOdds;
+  const assessment = isAboveCeiling ? CERTAIN : assessSymptoms(input, symptoms);
+  const isExcused = isExcusedAssessment(assessment);
+
   // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
-  const capHoldScore = (odds: number): number => (slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
+  const capHoldScore = (odds: number): number => (isExcused || slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
   const capRollbackScore = (odds: number): number =>
-    slowdown === null || slowdown.kind === 'lasting' ? odds : Math.min(1, odds);
+    !isExcused && (slowdown === null || slowdown.kind === 'lasting') ? odds : Math.min(1, odds);
+  const signals = scoreSignals(input, judgement);
+  const mainWeight = signals.reduce((rest, { weight }) => rest - weight, 1);
+  const mainScore = mainWeight * capHoldScore(addMeanScore(streamsScore));
+  const strongestSignal = signals.toSorted((a, b) => b.weight * b.odds - a.weight * a.odds)[0];
+  const isSignalStrongest =
+    strongestSignal !== undefined &&
+    strongestSignal.odds >= judgement.holdOdds &&
+    (mainScore <= 1 || strongestSignal.weight * strongestSignal.odds > mainScore);
   return {
     ...input,
     calibration,
@@ -164,16 +199,78 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     streams,
     strongestStream,
     mostInformativeStream,
-    odds: capHoldScore(computeWeightedMean(computeStreamScore)),
-    rollbackScore: capRollbackScore(computeWeightedMean(computeRollbackScore)),
-    unadjustedScore: capHoldScore(computeWeightedMean(computeUnadjustedScore)),
+    odds: signals.reduce((sum, { weight, odds }) => sum + weight * odds, mainScore),
+    rollbackScore: signals.reduce(
+      (sum, { weight, rollbackScore }) => sum + weight * rollbackScore,
+      mainWeight * capRollbackScore(addMeanScore(computeWeightedMean(computeRollbackScore))),
+    ),
+    unadjustedScore: mainWeight * capHoldScore(computeWeightedMean(computeUnadjustedScore)),
+    obviousFailure: isExcused ? null : obviousFailure,
+    assessment,
+    isMeanStrongest,
+    strongestSignal: isSignalStrongest ? strongestSignal : null,
     sharedCeilingStream,
     slowdown,
   };
 };
 
+const CERTAIN: SymptomAssessment = { kind: 'certain' };
+
+const assessFinding = ({ assessSymptom }: MetricInput, symptom: Symptom | Doubt): SymptomAssessment => {
+  if ('healthy' in symptom) return { kind: 'doubtful', doubt: symptom };
+  return assessSymptom?.(symptom) ?? CERTAIN;
+};
+
+/** Assesses the symptoms of one finding. It is excused only if all are, and is rechecked by the first that can be. */
+const assessSymptoms = (input: MetricInput, symptoms: readonly Symptom[]): SymptomAssessment => {
+  const assessments = symptoms.map((symptom) => assessFinding(input, symptom));
+  const findKind = (kind: SymptomAssessment['kind']) => assessments.find((assessment) => assessment.kind === kind);
+  return findKind('doubtful') ?? findKind('certain') ?? assessments[0] ?? CERTAIN;
+};
+
+const isExcusedAssessment = ({ kind }: SymptomAssessment): boolean => kind === 'explained' || kind === 'too-small';
+
+/** Scores a preset's further signals. One without evidence, or with an excuse, has at most the neutral score of 1. */
+const scoreSignals = (input: MetricInput, { minFailures }: PlannedAnalysis): readonly ScoredSignal[] =>
+  listSignalWeights(input.spec).map(([cause, weight]) => {
+    const evidence = input.signalEvidence?.find((signal) => signal.cause === cause);
+    const assessment = evidence === undefined || evidence.odds <= 1 ? CERTAIN : assessFinding(input, evidence.symptom);
+    const odds = evidence === undefined || isExcusedAssessment(assessment) ? 1 : evidence.odds;
+    const rollbackScore = (evidence?.failures ?? 0) >= minFailures ? odds : Math.min(1, odds);
+    return { cause, weight, odds, rollbackScore, assessment, text: evidence?.text ?? '' };
+  });
+
+/** The part of a latency metric's weight that the test of the mean gets. The histogram's bounds share the rest. */
+const MEAN_LATENCY_WEIGHT = 0.2;
+
+/** With the user's `bound`, only requests above it count. Without buckets, the mean is the only test. */
+const getMeanLatencyWeight = ({ spec, state }: MetricInput): number => {
+  if (spec.kind !== 'latency' || spec.bound !== null) return 0;
+  return hasOnlyMeanLatency(spec, state) ? 1 : MEAN_LATENCY_WEIGHT;
+};
+
+/**
+ * Lists the symptoms by which a recheck could observe the error rate or latency. Higher latency bounds come first,
+ * because few requests exceed them normally, so that a change stands out.
+ */
+const listMainSymptoms = (
+  { spec }: MetricInput,
+  streamIndexes: readonly number[],
+  isMeanSuspect: boolean,
+  slowdown: SlowdownState | null,
+): readonly Symptom[] => {
+  const signal = spec.kind === 'counted' ? 'errors' : 'slowness';
+  const symptoms = streamIndexes
+    .toReversed()
+    .map((index): Symptom => ({ signal, countName: toStreamCountName(index), route: null }));
+  if (!isMeanSuspect) return symptoms;
+  const finding = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
+  const route = finding?.kind === 'mean' && finding.route !== '' ? finding.route : null;
+  return [...symptoms, { signal, countName: LATENCY_SUM_KEY, route }];
+};
+
 const classifyMetricSlowdown = (
-  { spec, state }: MetricInput,
+  { spec, state, repairedShares }: MetricInput,
   { subject, isHeldLongEnough }: AnalysisContext,
 ): SlowdownState | null => {
   if (spec.kind !== 'latency' || state.latency === undefined) return null;
@@ -181,6 +278,7 @@ const classifyMetricSlowdown = (
     bounds: state.streams.map(({ bound }) => bound),
     isSameImage: subject === 'stable',
     isHeldLongEnough,
+    repairedShares,
   });
 };
 
@@ -247,7 +345,7 @@ const computeLatencyBoundWeights = ({ spec, state }: MetricInput): readonly numb
 };
 
 const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =>
-  spec.kind === 'latency' && bound === spec.bound;
+  spec.kind === 'latency' && bound !== null && bound === spec.bound;
 
 /**
  * Ranks a latency bound by how many requests of both versions exceeded it, because rare events reveal little. The

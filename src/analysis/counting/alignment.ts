@@ -26,8 +26,6 @@ export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'>
   readonly reference: ReadingCounts | null;
   /** The request count of the version that serves as the reference, extrapolated to all of its scrape targets. */
   readonly referenceRequests: number;
-  /** How long each scrape target of the version under test was counted, in milliseconds. */
-  readonly msByPod: RouteCounts;
 }
 
 export interface AlignedReadings {
@@ -184,7 +182,6 @@ const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly R
         subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
         reference: references.length === 0 ? null : sumScrapeIntervalCounts(references),
         referenceRequests: group.reduce((sum, pair) => sum + pair.referenceRequests, 0),
-        msByPod: addRouteCounts(group.map(({ msByPod }) => msByPod)),
       };
     },
   );
@@ -223,8 +220,7 @@ export const alignCanaryAndStableScrapes = (
       getLastScrapeTime(reference) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
     const referenceRequests =
       (sameRangeCounts?.requests ?? 0) * Math.max(1, targets / Math.max(1, coveringTargets.length));
-    const msByPod = { [toRouteCountKey('ms', reading.pod?.slice(0, 253) ?? '')]: to - from };
-    const pair = { step, warmth, to, subject: reading, reference: referenceCounts, referenceRequests, msByPod };
+    const pair = { step, warmth, to, subject: reading, reference: referenceCounts, referenceRequests };
     return { reading, pair, isSettled };
   });
   const unsettled = pairings.filter(({ isSettled }) => !isSettled);

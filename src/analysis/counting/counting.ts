@@ -3,16 +3,19 @@ import {
   LATENCY_SUM_KEY,
   REQUESTS_KEY,
   type ScrapeReading,
+  sumCountsOverHttpRoutes,
   toRouteCountKey,
   toSlowRequestCountKey,
 } from '../../model/readings.ts';
 import type { MetricState, RequestCounts, Rollout, SuspectedCounterReset, VersionStatus } from '../../model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
+import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
 import { isPresetCheckEnabled, type Signals } from '../../model/signals.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
-import { isHttpStatusOrZero } from '../../promql/statuses.ts';
+import { isHttpStatusOrZero, toGrpcCodeName } from '../../promql/statuses.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { addRequestCounts } from '../comparison/evidence.ts';
+import { type EventRate, scoreHigherRate } from '../comparison/poisson.ts';
 import { getVersionUnderTest } from '../metric-state.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
@@ -433,8 +436,20 @@ const readRouteAndStatus = (id: string, signals: Signals | undefined, namedRoute
   const route = readRouteFromLabels(labels, signals.routeLabels);
   if (isPresetCheckEnabled(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
   if (namedRoutes.size < MAX_NAMED_ROUTES) namedRoutes.add(route);
-  const status = labels.get(signals.statusLabel ?? '')?.toLowerCase() ?? '';
-  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: isHttpStatusOrZero(status) ? status : null };
+  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: readResponseStatus(labels, signals) };
+};
+
+/** The labels that hold a gRPC code in the series of gRPC's middleware, OpenTelemetry, Istio and Linkerd. */
+const GRPC_STATUS_LABELS = ['grpc_code', 'rpc_grpc_status_code', 'grpc_response_status', 'grpc_status'];
+
+/** A gRPC code comes before the HTTP status, because a refused gRPC call has the HTTP status 200. */
+const readResponseStatus = (labels: ReadonlyMap<string, string>, { statusLabel }: Signals): string | null => {
+  for (const label of GRPC_STATUS_LABELS) {
+    const code = toGrpcCodeName(labels.get(label) ?? '');
+    if (code !== null) return code;
+  }
+  const status = labels.get(statusLabel ?? '')?.toLowerCase() ?? '';
+  return isHttpStatusOrZero(status) ? status : null;
 };
 
 const addRouteCount = ({ counts }: DraftReading, countName: string, route: string, amount: number): void => {
@@ -456,9 +471,10 @@ const addSlowRequestCounts = (
   const countSlowerThan = (bound: number | undefined): number =>
     bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
   for (const bound of seriesBounds) addRouteCount(draft, toSlowRequestCountKey(bound), route, countSlowerThan(bound));
-  for (const [index, bound] of bounds.entries())
-    draft.failures[index] =
-      (draft.failures[index] ?? 0) + countSlowerThan(seriesBounds.find((seriesBound) => seriesBound >= (bound ?? 0)));
+  for (const [index, bound] of bounds.entries()) {
+    const nextBound = bound === null ? undefined : seriesBounds.find((seriesBound) => seriesBound >= bound);
+    draft.failures[index] = (draft.failures[index] ?? 0) + countSlowerThan(nextBound);
+  }
 };
 
 const buildScrapeKey = ({ to, pod }: Increment): string => `${to}|${pod}`;
@@ -541,17 +557,36 @@ interface StableUpdateWindow {
   readonly to: Ms;
 }
 
+/** The log-likelihood ratio at which the old version counts as failing more often than the canary did. */
+const MIN_LOG_ODDS_OF_FIX = Math.log(5);
+
+const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
+  if (counts === undefined) return true;
+  const toRate = (version: VersionRole): EventRate => ({
+    events: sumCountsOverHttpRoutes(counts[version], FAILED_KEY),
+    exposure: sumCountsOverHttpRoutes(counts[version], REQUESTS_KEY),
+  });
+  return scoreHigherRate(toRate('stable'), toRate('canary'), 1) >= MIN_LOG_ODDS_OF_FIX;
+};
+
 /**
  * Returns the period in which stable's series may mix the old and the new version, or null if they cannot. The first
  * scrape after stable's update still contains the old version's last requests. If the release is a fix, their failures
  * would be blamed on the new version.
  */
-export const findStableUpdateWindow = (rollout: Rollout, arm: VersionRole): StableUpdateWindow | null => {
+export const findStableUpdateWindow = (
+  rollout: Rollout,
+  metric: MetricState,
+  arm: VersionRole,
+): StableUpdateWindow | null => {
   const { committedAt, stage, plan } = rollout;
   if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
   if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
-  // Only the first stage after stable's update can see the old version's requests. That is normally `return-some`,
-  // which lasts two scrapes. Without a router that stage does not exist, so the current stage counts as the first.
+  // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They
+  // cannot make the new version look bad unless the old one failed more often.
+  if (!isStableUpdatedUnderTraffic(plan) && !mayOldVersionFailMoreOften(metric)) return null;
+  // Only the first stage after stable's update can see the old version's requests. That is normally `return-some`.
+  // Without a router that stage does not exist, so the current stage counts as the first.
   const isFirstStageAfterUpdate =
     hasStageFlag(stage, 'isFirstTrafficReturn') || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
   return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;

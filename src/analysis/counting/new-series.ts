@@ -4,10 +4,12 @@
 
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
+import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
 import type { Signals } from '../../model/signals.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { Ms } from '../../util/units.ts';
 import type { CountingOptions } from './counting.ts';
+import { getPodFirstSeenTime } from './increments.ts';
 
 /** Lists the series of a sample that count all requests. For a histogram, these are the `+Inf` buckets. */
 export const listRequestSeries = (sample: Sample | null | undefined): readonly Series[] => {
@@ -46,6 +48,23 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
  */
 const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
   step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.own === null);
+
+/**
+ * Returns the options for counting the series of stable's updated pods from zero. Their first scrape would otherwise
+ * only give a starting value, and the analysis of the updated stable would take one more scrape interval.
+ */
+export const buildUpdatedStableSeriesOptions = (
+  { plan, committedAt }: Rollout,
+  { cursors }: MetricState,
+  { since, signals }: { since: Ms; signals: Signals | undefined },
+): Pick<CountingOptions, 'isNew' | 'firstSince'> => {
+  // Pods that served users during the update have counted requests before `since`. A resumed job cannot know which.
+  const hasServedEarlier = isStableUpdatedUnderTraffic(plan) || Object.keys(cursors).length === 0;
+  if (committedAt === null || hasServedEarlier || signals?.podLabel == null) return {};
+  const isNewPod = (pod: string | null): boolean =>
+    (getPodFirstSeenTime(cursors, 'pod|stable', pod) ?? Number.POSITIVE_INFINITY) > committedAt;
+  return { isNew: ({ pod }) => isNewPod(pod), firstSince: since };
+};
 
 /**
  * Returns the options for counting series that begin in this rollout. A new series' first scrape is analysed only if

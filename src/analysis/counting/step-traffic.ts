@@ -37,13 +37,13 @@ interface WeightPeriod {
 }
 
 /**
- * Lists the period during which each weight applied. The first entry covers the time before the first step, and the
- * last entry the time after the last step.
+ * Lists the period during which each weight applied. The periods before the first step, after the last step and
+ * during a recheck have the step -1.
  */
-const listCanaryWeightTimeRanges = ({ steps, phase, traffic }: Rollout): readonly WeightPeriod[] => {
+const listCanaryWeightTimeRanges = ({ steps, phase, traffic, rechecks = [] }: Rollout): readonly WeightPeriod[] => {
   const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
-  return [
+  let periods: readonly WeightPeriod[] = [
     { step: -1, from: 0, to: starts[0] ?? 0, weight: 0 },
     ...steps.map(({ weight }, step) => ({
       step,
@@ -53,6 +53,17 @@ const listCanaryWeightTimeRanges = ({ steps, phase, traffic }: Rollout): readonl
     })),
     { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.wanted.canary === ALL_TRAFFIC) },
   ];
+  for (const { since, restoredAt } of rechecks) {
+    const until = restoredAt ?? Number.POSITIVE_INFINITY;
+    const remainingPeriods = periods.flatMap((period) => [
+      { ...period, to: Math.min(period.to, since) },
+      { ...period, from: Math.max(period.from, until) },
+    ]);
+    periods = [...remainingPeriods, { step: -1, from: since, to: until, weight: 0 }].filter(
+      ({ from, to }) => to > from,
+    );
+  }
+  return periods;
 };
 
 const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPeriod, 'from' | 'to'>): Ms =>

@@ -1,18 +1,22 @@
 // Detects a new version that overloads a shared dependency. Both versions then degrade equally, so comparing them shows
 // nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
-// same, except that it is temporary.
+// same, except that it does not follow the weight.
 
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
-import type { MetricState, RequestCounts, Rollout } from '../../model/rollout.ts';
+import type { Symptom } from '../../model/recheck.ts';
+import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../model/rollout.ts';
 import { isPresetCheckEnabled } from '../../model/signals.ts';
+import { formatDuration, formatNumber, formatRatio } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../comparison/evidence.ts';
 import { getMsPerHistogramUnit } from '../comparison/slowdown.ts';
 import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
 import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';
+import { canRecheck, getLastRecheckEnd, isSymptomExplained } from './doubt.ts';
+import { toStreamCountName } from './symptom.ts';
 
-/** The weight is held for at most this long while both versions are degraded. */
-export const MAX_DEGRADED_HOLD_MS: Ms = 4 * 60_000;
+/** If the weight cannot be changed for a recheck, it is held for at most this long while both versions are degraded. */
+const MAX_DEGRADED_HOLD_MS: Ms = 4 * 60_000;
 /**
  * The share of failed or slow requests counts as degraded above `times` multiplied by stable's usual share. It must
  * also exceed that usual share by `failed` for failed requests, or by `slow` for slow requests.
@@ -31,7 +35,7 @@ const MIN_DEGRADED_FAILURES = 5;
  * Returns stable's usual share of failed or slow requests, or null if it is unknown. Without history, stable's share in
  * the first step is used.
  */
-export const findBaselineFailureRatio = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
+const findBaselineFailureRatio = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
   const firstStepMetric =
     steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
   return spec.signals?.baseline[index] ?? firstStepMetric?.stable ?? null;
@@ -47,6 +51,12 @@ const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, b
   return isRelevantBound ? Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.slow) : null;
 };
 
+const toOverloadSymptom = (index: number): Symptom => ({
+  signal: 'overload',
+  countName: toStreamCountName(index),
+  route: null,
+});
+
 /** Records since when both versions have been degraded, for a preset's metric. */
 export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recent, degraded } = metric;
@@ -60,10 +70,11 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
   const degradedStreams = metric.streams.flatMap(({ bound }, index) => {
     const baseline = findBaselineFailureRatio(rollout, spec, index);
     const threshold = baseline === null ? null : computeDegradationThreshold(spec, bound, baseline);
-    if (baseline === null || threshold === null) return [];
+    if (baseline === null || threshold === null || isSymptomExplained(rollout, metric, toOverloadSymptom(index)))
+      return [];
     const sumRecentCounts = (version: VersionRole): RequestCounts =>
       sumScrapedRequestsAndFailures(
-        recent.readings[version].filter(({ to }) => to > at - windowMs),
+        recent.readings[version].filter(({ from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout)),
         index,
       );
     const [canary, stable] = [sumRecentCounts('canary'), sumRecentCounts('stable')];
@@ -84,4 +95,28 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
   });
   const worst = degradedStreams.find(({ index }) => index === degraded?.index) ?? degradedStreams[0];
   return { ...metric, degraded: worst && { ...worst, since: degraded?.since ?? at, at } };
+};
+
+/** Returns the verdict on a service whose versions are both degraded, or null if they are not. */
+export const checkSharedDegradation = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  { degraded, streams }: MetricState,
+): MetricVerdict | null => {
+  if (degraded === undefined) return null;
+  const { index, ratio, since, at } = degraded;
+  const bound = streams[index]?.bound ?? null;
+  const symptomText =
+    bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
+  const healthy = findBaselineFailureRatio(rollout, spec, index) ?? 0;
+  const state = `${formatRatio(ratio)} of requests ${symptomText} on both versions, up from ${formatRatio(healthy)} before the rollout`;
+  const failure = { kind: 'failed', odds: null, cause: 'overload' } as const;
+  if (canRecheck(rollout) && !spec.dryRun)
+    return { ...failure, explanation: state, doubt: { ...toOverloadSymptom(index), degraded: ratio, healthy } };
+  if (at - since < MAX_DEGRADED_HOLD_MS) {
+    const explanation = `${state}. The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`;
+    return { kind: 'held', odds: null, explanation };
+  }
+  const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
+  return { ...failure, explanation: `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}` };
 };

@@ -13,6 +13,7 @@ import {
   estimateDispersionOverTime,
   sumRequestCounts,
 } from './overdispersion-estimate.ts';
+import { measureRecentRequestRate } from './request-rate.ts';
 
 /**
  * A histogram bound is useful for comparing latency if the share of requests above it lies between `minShare` and
@@ -28,8 +29,8 @@ const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
 
 /**
  * Estimates a metric's tolerance, burst size and latency bounds from stable's history, before the canary's first
- * request. With a short history, the burst size is learned during the rollout. A latency metric without any bound is
- * not analysed.
+ * request. With a short history, the burst size is learned during the rollout. For a latency metric without any bound,
+ * only the means are compared.
  *
  * `canaryPods` is the pod count of the first step. `current` is a sample of stable's counters, used if the history
  * yields no latency bound.
@@ -50,21 +51,18 @@ export const calibrateMetric = (
   const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(ticks, canaryPods));
   const historySummary = summariseHistory(firstStream);
   const shouldLearn = (historySummary?.ms ?? 0) < MIN_FULL_HISTORY_MS;
+  const traffic =
+    metric.kind === 'counted' && metric.signals !== undefined ? measureRecentRequestRate(firstStream) : null;
   const phi = Math.max(1, ...estimates.map((estimate) => estimate.phi));
   return {
     phi: isSticky ? estimateDispersionForStickySessions(phi, nonEmptyStreams, shouldLearn) : phi,
     tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
     bounds,
     history: historySummary,
+    ...(traffic !== null && { traffic }),
     ...(shouldLearn && { learns: shouldLearn }),
   };
 };
-
-/**
- * With sticky sessions, the estimated size of a failure burst is multiplied by this factor. A session outlasts the
- * longest time window of the estimate, so one window holds only part of a client's failures.
- */
-const STICKY_SESSION_MARGIN = 2;
 
 /**
  * Estimates the dispersion factor (phi) for sticky sessions, where all failures of one client hit one version. In
@@ -76,11 +74,7 @@ const estimateDispersionForStickySessions = (
   phi: number,
   streams: readonly (readonly PodInterval[])[],
   shouldLearn: boolean,
-): number =>
-  Math.max(
-    shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1,
-    STICKY_SESSION_MARGIN * Math.max(phi, ...streams.map(estimateDispersionOverTime)),
-  );
+): number => Math.max(shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1, phi, ...streams.map(estimateDispersionOverTime));
 
 const summariseHistory = (ticks: readonly PodInterval[]): Calibration['history'] => {
   const { requests, failures } = sumRequestCounts(ticks);
@@ -220,18 +214,37 @@ const selectFallbackLatencyBound = (counts: readonly BoundCounts[]): readonly nu
   return nearest === undefined ? [] : [nearest.bound];
 };
 
+/** A group of requests counts as long-running if hardly any request has a latency in the tenfold range below it. */
+const LONG_RUNNING_GAP = { factor: 10, minShareAbove: 0.9 } as const;
+
+/**
+ * Returns the share of requests that are long polls or streams. They exceed every bound that is useful for the other
+ * requests, and so must not count towards `maxShare`.
+ */
+const findLongRunningShare = (counts: readonly BoundCounts[]): number => {
+  const gapStart = counts.find((lower) => {
+    const upper = counts.find(({ bound }) => bound >= LONG_RUNNING_GAP.factor * lower.bound);
+    return (
+      computeSlowRequestShare(lower) <= 1 - INFORMATIVE_BOUNDS.maxShare &&
+      (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures
+    );
+  });
+  return gapStart === undefined ? 0 : computeSlowRequestShare(gapStart);
+};
+
 /**
  * Selects the latency bounds that a useful share of stable's requests exceeded, in ascending order. A bound is skipped
  * if exactly the same requests exceeded the previous one. If too many bounds remain, the selection is spread over their
  * whole range.
  */
 const selectInformativeLatencyBounds = (counts: readonly BoundCounts[]): readonly number[] => {
+  const maxShare = INFORMATIVE_BOUNDS.maxShare + findLongRunningShare(counts);
   const informative: BoundCounts[] = [];
   for (const boundCounts of counts) {
     const share = computeSlowRequestShare(boundCounts);
     if (
       share >= INFORMATIVE_BOUNDS.minShare &&
-      share <= INFORMATIVE_BOUNDS.maxShare &&
+      share <= maxShare &&
       informative.at(-1)?.failures !== boundCounts.failures
     )
       informative.push(boundCounts);

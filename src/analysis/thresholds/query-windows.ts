@@ -9,7 +9,7 @@ import { computeMinHoldForProviderDelay } from '../counting/planned-buckets.ts';
 /** A point is stamped with the start of its scrape, but can only be queried after the scrape has finished. */
 const INGESTION_DELAY_MS: Ms = 1_000;
 
-/** The index of a step, or `return` for the return of traffic to the updated stable. */
+/** The index of a step, or `return` for a weight after the last step: full load, or the return of traffic to stable. */
 export type HoldStep = number | 'return';
 
 const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>

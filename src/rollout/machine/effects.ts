@@ -1,3 +1,4 @@
+import { getRecheckDurationMs } from '../../analysis/recheck/doubt.ts';
 import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
 import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
@@ -182,6 +183,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     stage.since + timings.standMs,
     verifiedAt + timings.returnMs,
     verifiedAt + computeMinStepDuration(plan, 'return'),
+    verifiedAt + getRecheckDurationMs(plan),
     getDrainDeadline(rollout),
     getAutoscalerResizeDueTime(rollout),
     ...listCheckWakeUpTimes(rollout),

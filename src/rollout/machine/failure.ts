@@ -206,7 +206,9 @@ const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
   if (getStageFlags(rollout.stage).metrics !== 'analysed' || rollout.undoes) return null;
   if (rollout.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
   const verdict = findMetricFailure(rollout, now) ?? checkPodAnalysis(rollout);
-  if (verdict === null || rollout.committedAt === null) return verdict;
+  if (verdict === null) return null;
+  if (hasStageFlag(rollout.stage, 'isFullLoad')) return { ...verdict, text: `At full load, ${verdict.text}` };
+  if (rollout.committedAt === null) return verdict;
   return {
     ...verdict,
     code: 'promote-failed',

@@ -1,6 +1,7 @@
 import { isBaselineStep, withBaselineVerdict } from '../../analysis/comparison/baseline.ts';
 import { analyseCohort } from '../../analysis/comparison/cohort.ts';
 import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparison/comparing.ts';
+import { buildMetricInput } from '../../analysis/comparison/metric-input.ts';
 import { applyPresetChecksToVerdict } from '../../analysis/comparison/preset-verdicts.ts';
 import {
   applyUncountedErrorsToVerdict,
@@ -8,7 +9,7 @@ import {
 } from '../../analysis/comparison/uncounted-errors.ts';
 import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/comparison/verdict.ts';
 import { POD_NAME_PATTERN } from '../../analysis/comparison/verdict-text.ts';
-import { isLowTrafficStep, type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
+import { type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
 import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting/counting.ts';
 import { getDirectScrapeInterval } from '../../analysis/counting/direct-scrape.ts';
 import { excludeEarlierCanarySamples } from '../../analysis/counting/earlier-canary.ts';
@@ -21,6 +22,7 @@ import {
   type SampleLookup,
 } from '../../analysis/metric-state.ts';
 import { withLearnedDispersion } from '../../analysis/service/dispersion-learning.ts';
+import { withMeasuredServiceProfile } from '../../analysis/service/profile.ts';
 import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/thresholds/query-range.ts';
 import {
   analyseThresholdMetric,
@@ -84,7 +86,7 @@ export const recordMetricSamples = (
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );
-  return withLargeFailureBurstWarnings({ ...updatedRollout, metrics });
+  return withMeasuredServiceProfile(withLargeFailureBurstWarnings({ ...updatedRollout, metrics }));
 };
 
 /**
@@ -225,6 +227,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
   if (isCountingMatchedUserTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
   const subject = getVersionUnderTest(rollout);
@@ -232,7 +235,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   for (const state of metrics) {
     const spec = findMetricSpec(state);
     if (spec === undefined || spec.kind === 'measured' || state.subject !== subject) continue;
-    inputs.push({ spec, state, isQuiet: isLowTrafficStep(rollout, state) });
+    inputs.push(buildMetricInput(rollout, spec, state));
   }
   const verdicts = analyseMetrics(inputs, {
     judgement: plan.judgement,
@@ -240,6 +243,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
     steps: countAnalysedSteps(rollout, subject),
     step: getEvidenceStepIndex(rollout, subject),
     isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
+    fullLoadStep: plan.steps.length,
     isLast: step === plan.steps.length - 1,
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
   });
@@ -287,7 +291,9 @@ const recordQueryMeasurement = (
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
   const reference = preferShortenedRangeSample(getSample(getOtherVersion(subject)));
-  const referenceValue = reference?.kind === 'value' ? reference.value : null;
+  // At full load, stable's value only reflects its health probes, so relative thresholds do not apply.
+  const isFullLoad = hasStageFlag(rollout.stage, 'isFullLoad');
+  const referenceValue = reference?.kind === 'value' && !isFullLoad ? reference.value : null;
   const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
   const noDataReason = describeUnusableSample(sample, subject);
   if (noDataReason !== null || sample?.kind !== 'value')
@@ -302,7 +308,7 @@ const recordQueryMeasurement = (
     number | null
   >;
   // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
-  if (result.kind === 'unknown' && subject === 'canary')
+  if (result.kind === 'unknown' && subject === 'canary' && !isFullLoad)
     return markMetricWithoutData(
       rollout,
       { ...metric, value },

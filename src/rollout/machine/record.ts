@@ -262,5 +262,11 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
     ...rollout,
     stage: { ...rollout.stage, verifiedAt: now },
     traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung, wayBackDoneAt },
+    ...markRechecksRestored(rollout, now),
   };
+};
+
+const markRechecksRestored = ({ rechecks, traffic }: Rollout, now: Ms): Pick<Rollout, 'rechecks'> => {
+  if (rechecks === undefined || traffic.wanted.canary === 0) return {};
+  return { rechecks: rechecks.map((recheck) => ({ ...recheck, restoredAt: recheck.restoredAt ?? now })) };
 };

@@ -29,7 +29,7 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
-const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
+export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
   if (rollout.plan.judgement.mode === 'dry-run') return [];
   if (isZeroWeightStep(rollout) && !isCountingMatchedUserTraffic(rollout)) return [];
   const metrics: [MetricSpec, MetricState][] = [];
@@ -139,6 +139,7 @@ export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean
  */
 export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
+  if (hasStageFlag(stage, 'isRecheck')) return false;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
   if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout)) return false;
@@ -179,14 +180,29 @@ export const hasSuspectMetric = (rollout: Rollout): boolean =>
  * then, so they do not delay a good release (test/bench/judgement).
  */
 export const isStepClockStopped = (rollout: Rollout): boolean =>
-  rollout.paused !== null || listReasonsStepMustWait(rollout).some(({ kind }) => kind === 'no-data');
+  rollout.paused !== null ||
+  listReasonsStepMustWait(rollout).some(
+    ({ kind, metric }) => kind === 'no-data' && !isAwaitingFirstScrape(rollout, metric),
+  );
+
+/**
+ * True while a new canary cannot have been scraped yet. Its first scrape covers its requests until then, so the step's
+ * clock runs.
+ */
+const isAwaitingFirstScrape = ({ metrics, stage, plan }: Rollout, name: string): boolean =>
+  metrics.some((metric) => metric.name === name && metric.streams.length > 0 && metric.sampledAt === null) &&
+  stage.countedUntil < (stage.verifiedAt ?? stage.since) + 2 * plan.timings.counterMs;
 
 /**
  * Returns why the metrics fail the release, or null. The causes are a failed metric, data that is missing for too long,
  * and a traffic share that does not match the weight.
  */
 export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
-  for (const [spec, state] of listMetricsThatCanFailRollout(rollout)) {
+  // A failure without doubt comes first, because it needs no recheck.
+  const metrics = listMetricsThatCanFailRollout(rollout).toSorted(
+    ([, a], [, b]) => Number(a.verdict.doubt !== undefined) - Number(b.verdict.doubt !== undefined),
+  );
+  for (const [spec, state] of metrics) {
     if (state.verdict.kind === 'failed') {
       const { explanation, cause } = state.verdict;
       const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';

@@ -2,6 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
+import { LAST_RELEASE_ANNOTATION } from '../../../src/kube/objects/last-release.ts';
 import type { RbacRule } from '../cluster/access.ts';
 import { isSandboxPodReady } from '../cluster/kubelet.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
@@ -51,7 +52,7 @@ const buildShopWithProbes = ({
   replicas = 3,
   probePath = '/healthz',
   probeSeconds = 10,
-}: Scenario): readonly object[] => {
+}: Scenario): readonly KubeObject[] => {
   const objects = buildShopObjects({ replicas }) as KubeObject[];
   const probe = { httpGet: { path: probePath, port: 'http' }, periodSeconds: probeSeconds };
   for (const deployment of objects.filter(({ kind }) => kind === 'Deployment'))
@@ -177,8 +178,13 @@ export const runWithRealisticApp = <Value>(
   scenario: Scenario,
   seed: number,
   body: (app: AppSandbox) => Promise<Value>,
+  stableAnnotations: Readonly<Record<string, string>> = {},
 ): Promise<Value> => {
-  const deployed = { objects: buildShopWithProbes(scenario), newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
+  const objects = buildShopWithProbes(scenario);
+  for (const { kind, metadata } of objects)
+    if (kind === 'Deployment')
+      Object.assign(metadata, { annotations: { ...metadata.annotations, ...stableAnnotations } });
+  const deployed = { objects, newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
   const image = scenario.logsErrors ? `${NEW_IMAGE}-noisy` : NEW_IMAGE;
   return runWithUserTraffic(scenario, deployed, { seed }, (sandbox, app) =>
     body({
@@ -188,6 +194,19 @@ export const runWithRealisticApp = <Value>(
   );
 };
 
-/** Runs one whole release of the scenario. */
-export const runAppScenario = (scenario: Scenario, seed: number): Promise<AppReleaseResult> =>
-  runWithRealisticApp(scenario, seed, (app) => app.release());
+/**
+ * Runs one whole release of the scenario. For a second release, the first runs in a cluster of its own. Only its
+ * `last-release` annotation is carried over.
+ */
+export const runAppScenario = async (scenario: Scenario, seed: number): Promise<AppReleaseResult> => {
+  const { earlierRelease, change: _change, ...service } = scenario;
+  if (earlierRelease === undefined) return runWithRealisticApp(scenario, seed, (app) => app.release());
+  const annotations = await runWithRealisticApp({ ...service, ...earlierRelease }, seed + 1000, async (app) => {
+    await app.release();
+    return app.sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.metadata.annotations ?? {};
+  });
+  const { profile } = JSON.parse(annotations[LAST_RELEASE_ANNOTATION] ?? '{}');
+  return runWithRealisticApp(scenario, seed, (app) => app.release(), {
+    [LAST_RELEASE_ANNOTATION]: JSON.stringify({ profile }),
+  });
+};

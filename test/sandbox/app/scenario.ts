@@ -67,9 +67,9 @@ export interface ExtraClient extends Response {
 /**
  * The component that counts the requests. With `pods`, the app counts them with a `handler` label, including probes and
  * scrapes. With `express`, the app counts them without a path label, including probes (express-prom-bundle 8.0.0 with
- * its defaults).
+ * its defaults). `spring` is Spring Boot's default, with `_count` and `_sum` but no buckets. `grpc` is go-grpc-middleware.
  */
-export type Exporter = 'pods' | 'express' | 'traefik' | 'istio' | 'nginx';
+export type Exporter = 'pods' | 'express' | 'spring' | 'grpc' | 'traefik' | 'istio' | 'nginx';
 
 /** Describes an application, its users, and the way its new version behaves. */
 export interface Scenario {
@@ -112,5 +112,7 @@ export interface Scenario {
   readonly oomSeconds?: number;
   /** True if the new version logs errors. */
   readonly logsErrors?: boolean;
+  /** Set for a service's second release: how the new version of its first, promoted release behaved. */
+  readonly earlierRelease?: Pick<Scenario, 'change'>;
   readonly inputs?: Readonly<Record<string, string>>;
 }

@@ -104,11 +104,12 @@ export const describeRouterStatusWait = (rollout: Rollout): string | null => {
 };
 
 /**
- * Counts the canary pods that a rollback with `route: replicas` still waits for. A pod that has left the Service's
+ * Counts the canary pods that a rollback or recheck with `route: replicas` still waits for. A pod that has left the Service's
  * endpoints keeps serving its open connections until it exits.
  */
 export const countLingeringCanaryPods = (rollout: Rollout): number =>
-  hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isTrafficSplitByRouter(rollout)
+  (hasStageFlag(rollout.stage, 'rollsBackTraffic') || hasStageFlag(rollout.stage, 'isRecheck')) &&
+  !isTrafficSplitByRouter(rollout)
     ? (findFreshObservation(rollout)?.canaryPods ?? 0)
     : 0;
 
