@@ -6,6 +6,7 @@ import { computeHistoricalRequestRate } from '../analysis/service/traffic-estima
 import { withoutProbesInHistory } from '../analysis/service/user-history.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { BoundQuery, Sample } from '../model/sample.ts';
+import type { LatencySpec } from '../model/spec.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { PlanInputs } from '../rollout/machine/make-plan.ts';
 import type { Ms } from '../util/units.ts';
@@ -77,9 +78,19 @@ export const calibrateMetrics = (
     calibrations.set(metric.name, calibration);
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history))
       findings.push(buildNoHistoryFinding(metric));
-    if (metric.kind === 'latency' && calibration.bounds.length === 0) findings.push(buildMissingBucketsFinding(metric));
+    if (metric.kind === 'latency' && calibration.bounds.length === 0 && !hasMeanLatency(metric, current))
+      findings.push(buildMissingBucketsFinding(metric));
   }
   return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations), findings };
+};
+
+/** True if a preset's latency can be compared by its mean, which needs no bucket. */
+const hasMeanLatency = (metric: LatencySpec, current: StableSamples['current']): boolean => {
+  const sample = findMetricSample(current, metric);
+  return (
+    metric.form !== undefined ||
+    (metric.signals !== undefined && sample?.kind === 'buckets' && sample.sums !== undefined)
+  );
 };
 
 /**

@@ -105,9 +105,12 @@ const joinConsecutiveMetricSamples = (older: Sample, newer: Sample): Sample | nu
       requests: joinOlderAndNewerSeries(older.requests, newer.requests, getSeriesKey),
       failures: joinOlderAndNewerSeries(older.failures, newer.failures, getSeriesKey),
     };
-  if (older.kind === 'buckets' && newer.kind === 'buckets')
-    return { ...newer, buckets: joinOlderAndNewerSeries(older.buckets, newer.buckets, getBucketSeriesKey) };
-  return null;
+  if (older.kind !== 'buckets' || newer.kind !== 'buckets') return null;
+  return {
+    ...newer,
+    buckets: joinOlderAndNewerSeries(older.buckets, newer.buckets, getBucketSeriesKey),
+    ...(newer.sums && { sums: joinOlderAndNewerSeries(older.sums ?? [], newer.sums, getSeriesKey) }),
+  };
 };
 
 const getSeriesKey = ({ id }: Series): string => id;

@@ -118,13 +118,14 @@ export const buildRangeQuery = (selector: string, duration: string): string =>
   `${listQuerySelectors(selector)[0]?.text ?? selector}[${duration}]`;
 
 /**
- * Returns the `_sum` selector of a classic histogram. Returns null if the selector does not name a `_bucket` metric, or
- * selects only some buckets.
+ * Returns the `_sum` selector that belongs to a `_bucket` or `_count` selector. Returns null for any other metric, or
+ * if only some buckets are selected.
  */
 export const toHistogramSumSelector = (histogram: string): string | null => {
   const [selector] = listQuerySelectors(histogram);
-  if (selector?.metric?.endsWith('_bucket') !== true || selector.labels.includes('le')) return null;
-  return selector.text.replace(selector.metric, () => `${selector.metric?.slice(0, -'_bucket'.length)}_sum`);
+  const metric = selector?.metric ?? '';
+  if (selector === undefined || !/_(?:bucket|count)$/.test(metric) || selector.labels.includes('le')) return null;
+  return selector.text.replace(metric, () => metric.replace(/_[a-z]+$/, '_sum'));
 };
 
 /** Lists the argument of each `scalar(…)` call in a query. */

@@ -159,7 +159,7 @@ export const METRICS_CATALOG = {
   ),
   'preset-no-latency': defineErrorRule(
     'metric-not-found',
-    'The preset has no histogram for stable, so latency is not analysed. It is an error if `bound` is set. Export the histogram, or add a metric with `histogram`.',
+    'The preset found no histogram or summary of request durations for stable, so latency is not analysed. It is an error if `bound` is set and there are no classic buckets. Export the durations, or remove `bound`.',
   ),
   'scrape-forbidden': defineErrorRule(
     'forbidden',

@@ -84,7 +84,9 @@ export const fetchQueryHistory = async (
 ): Promise<readonly Sample[]> => {
   if (query.kind === 'measured') return [];
   const fetchRaw: FetchRawPoints = (selector) => fetchHistoryInChunks(runQuery, selector, from, to, signal);
-  return [await sampleCountersOrHistogram(query, fetchRaw, from)];
+  const sample = sampleCountersOrHistogram(query, fetchRaw, from);
+  const needsSums = query.kind === 'latency' && query.form !== undefined;
+  return [await (needsSums ? addHistogramSums(query, fetchRaw, sample) : sample)];
 };
 
 /**
@@ -137,6 +139,11 @@ const sampleRequestsAndFailures = async (
 export const NO_BOUNDS_MESSAGE =
   'the series have no `le` label, so they are not the `_bucket` series of a classic histogram';
 
+const toInfinityBucket = ({ labels, points }: LabelledSeries): LabelledSeries => ({
+  labels: { ...labels, le: '+Inf' },
+  points,
+});
+
 const sampleLatencyHistogram = async (
   query: CounterQuery & { readonly kind: 'latency' },
   fetchRaw: FetchRawPoints,
@@ -145,7 +152,7 @@ const sampleLatencyHistogram = async (
   const { metric, arm, histogram, replicaLabels } = query;
   const response = await fetchRaw(histogram);
   if (!response.ok) return createErrorSample(query, response.problem);
-  const { series } = response.value;
+  const series = query.form === undefined ? response.value.series : response.value.series.map(toInfinityBucket);
   if (series.length > 0 && series.every(({ labels }) => parseBucketUpperBound(labels) === null)) {
     return createInvalidMetricSample(query, NO_BOUNDS_MESSAGE);
   }

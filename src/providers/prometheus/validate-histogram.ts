@@ -4,7 +4,7 @@ import type { Finding } from '../../findings/finding.ts';
 import { createFinding } from '../../findings/finding.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import type { LabelledSeries, SelectorText } from '../../promql/selectors.ts';
-import { buildRangeQuery, listQuerySelectors } from '../../promql/selectors.ts';
+import { buildRangeQuery, listQuerySelectors, toHistogramSumSelector } from '../../promql/selectors.ts';
 import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';
 import {
@@ -25,6 +25,7 @@ export const checkLatencyQuery = async (
   query: LatencyQuery,
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
+  if (query.form !== undefined) return checkCountAndSum(runQuery, query, signal);
   const response = await runQuery(buildRangeQuery(query.histogram, PREFLIGHT_QUERY_RANGE), null, signal);
   if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
   const { series } = response.value;
@@ -36,6 +37,23 @@ export const checkLatencyQuery = async (
     findings: [buildQueryNoDataFinding(query, '`histogram` has no data for stable.', explanations)],
     rawSeries: [],
   };
+};
+
+/** Checks that stable has both series from which a mean latency is computed. */
+const checkCountAndSum = async (
+  runQuery: RunQuery,
+  query: LatencyQuery,
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
+  let rawSeries: readonly LabelledSeries[] = [];
+  for (const selector of [query.histogram, toHistogramSumSelector(query.histogram) ?? query.histogram]) {
+    const response = await runQuery(buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE), null, signal);
+    if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
+    rawSeries = response.value.series;
+    if (rawSeries.length === 0)
+      return { findings: [buildQueryNoDataFinding(query, `${selector} has no data for stable.`, [])], rawSeries };
+  }
+  return { findings: [], rawSeries };
 };
 
 const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[]): readonly Finding[] => {
@@ -90,6 +108,8 @@ const listBoundsPerHistogram = (
 
 /** Suggests the nearest histogram bucket boundaries that all series share. */
 const suggestNearestBucketBounds = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
+  if (bounds.every(({ size }) => size === 1))
+    return 'Its only bucket is `+Inf`. Remove `bound` to compare mean latency, or export classic buckets.';
   // The user may have given milliseconds instead of seconds, or the reverse.
   const convertedBound = [bound / 1000, bound * 1000].find((candidate) =>
     bounds.every((histogramBounds) => histogramBounds.has(candidate)),

@@ -49,7 +49,8 @@ const buildMetricQueryForVersion = (
     }
     case 'latency': {
       const histogram = (isCanary ? spec.canaryHistogram : null) ?? spec.histogram;
-      return { ...common, kind: 'latency', histogram: fillPlaceholders(histogram), bound: spec.bound };
+      const { bound, form } = spec;
+      return { ...common, kind: 'latency', histogram: fillPlaceholders(histogram), bound, ...(form && { form }) };
     }
     case 'measured':
       return { ...common, kind: 'measured', query: fillPlaceholders(spec.query), ...(raw !== null && { [raw]: true }) };

@@ -124,7 +124,7 @@ describe('resolving a preset', () => {
 
     expect(resolved.metrics.map(({ name }) => name)).toEqual(['users']);
     expect(formatFindings(resolved)).toEqual(
-      stringWithFragments('warning preset-no-latency', '`traefik_service_request_duration_seconds_bucket`'),
+      stringWithFragments('warning preset-no-latency', '`traefik_service_request_duration_seconds`'),
     );
   });
 
@@ -136,6 +136,24 @@ describe('resolving a preset', () => {
     );
 
     expect(formatFindings(resolved)).toEqual(stringWithFragments('error preset-no-latency', '`bound`'));
+  });
+
+  test("reads Spring Boot's `_count` and `_sum` as latency if there are no buckets", async () => {
+    const spec = buildPresetSpec({ preset: 'http' });
+    const resolved = await resolveOnePreset(spec, buildRoutedTarget(), /^http_server_requests_seconds_count/);
+
+    expect(resolved.findings).toEqual([]);
+    expect(resolved.metrics).toMatchObject([
+      { kind: 'counted' },
+      { kind: 'latency', form: 'summary', unit: 's', histogram: expect.stringMatching(/_seconds_count\{/) },
+    ]);
+  });
+
+  test('rejects `bound` if the latency metric has only `_count` and `_sum`', async () => {
+    const spec = buildPresetSpec({ preset: 'http', bound: 0.5 });
+    const resolved = await resolveOnePreset(spec, buildRoutedTarget(), /^http_server_requests_seconds_count/);
+
+    expect(formatFindings(resolved)).toEqual(stringWithFragments('error preset-no-latency', 'Remove `bound`'));
   });
 
   test("tries a preset's label variants in order, and uses the first that has data", async () => {
