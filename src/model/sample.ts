@@ -49,6 +49,8 @@ export type Sample = {
    * waiting for a scrape interval. Unset once the pods have failed to respond for several polls.
    */
   readonly isAhead?: true;
+  /** True if the series are sums of a large service's series, which a direct scrape of the pods cannot extend. */
+  readonly isAggregated?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
   readonly generated?: readonly GeneratedRequest[];
 } & (
@@ -97,6 +99,11 @@ export type BoundQuery = {
   readonly replicaLabels: readonly string[];
   readonly pods: ListRef;
   readonly endpoint?: MetricEndpoint;
+  /**
+   * Set for a preset's metric, which is analysed by route. It lists the paths of the kubelet's probes, which must keep
+   * their names if the provider merges routes.
+   */
+  readonly probePaths?: readonly string[];
   /**
    * Set if the query is for a metrics provider that reports counts in fixed time buckets, such as CloudWatch. The
    * placeholders are then still unfilled, and the provider's adapter inserts `values` by the rules of its query

@@ -6,6 +6,7 @@ import {
   areRouteLabelsPaths,
   detectRouteLabels,
   isProbeRoute,
+  OTHER_ROUTES,
   readRouteFromLabels,
 } from '../analysis/counting/routes.ts';
 import { listPodCountsPerScrapeInterval } from '../analysis/service/history.ts';
@@ -86,7 +87,9 @@ export const withDetectedLabelsAndProbes = (
   const routeLabels = detectRouteLabels(labels);
   const routes = sortRoutesByRequestCount(series, routeLabels);
   const podLabel = findPodLabel(metric.kind === 'counted' ? metric.requests : metric.histogram);
-  const trackedRoutes = routes.filter((route) => !isProbeRoute(route)).slice(0, MAX_INITIAL_ROUTES);
+  const trackedRoutes = routes
+    .filter((route) => !isProbeRoute(route) && route !== OTHER_ROUTES)
+    .slice(0, MAX_INITIAL_ROUTES);
   const signals: Signals = {
     ...metric.signals,
     statusLabel: findStatusLabel(labels),

@@ -278,6 +278,7 @@ const findLatencyMetricWithData = async (
   return findFirst([
     ...appVariants.map((candidate) => buildLatencyMetric(spec, name, candidate, target)),
     ...[variant, ...appVariants].map((candidate) => buildLatencyMetric(spec, name, candidate, target, 'summary')),
+    buildLatencyMetric(spec, name, variant, target, 'native'),
   ]);
 };
 

@@ -110,7 +110,10 @@ const validateMetricsOnce = async (
     createSeriesLookupBySelector(source, bindToStable, input),
   );
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
-  const queries = bindToStable(resolution.metrics);
+  const probes = listReleasedContainerProbes(input, target, cache);
+  const queries = bindToStable(resolution.metrics).map((query) =>
+    query.probePaths === undefined ? query : { ...query, probePaths: probes.map(({ path }) => path) },
+  );
   const providerCheck = await checkQueriesAgainstStable(input, source, resolution.metrics, bindToStable);
   const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = providerCheck;
   const { allow } = spec.surroundings;
@@ -142,7 +145,6 @@ const validateMetricsOnce = async (
     readStableSamples(input, source, queries),
     source.readAhead?.(queries, signal),
   ]);
-  const probes = listReleasedContainerProbes(input, target, cache);
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
     .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes));

@@ -117,6 +117,14 @@ export const compileSelector = (text: string): Result<CompiledSelector, string> 
 export const buildRangeQuery = (selector: string, duration: string): string =>
   `${listQuerySelectors(selector)[0]?.text ?? selector}[${duration}]`;
 
+/** Adds label matchers to a selector. Comments and parentheses around the selector are dropped. */
+export const addSelectorMatchers = (selector: string, matchers: readonly string[]): string => {
+  const text = listQuerySelectors(selector)[0]?.text ?? selector;
+  if (matchers.length === 0) return text;
+  const added = matchers.join(', ');
+  return text.includes('{') ? text.replace('{', () => `{${added}, `) : `${text}{${added}}`;
+};
+
 /**
  * Returns the `_sum` selector that belongs to a `_bucket` or `_count` selector. Returns null for any other metric, or
  * if only some buckets are selected.

@@ -3,7 +3,7 @@
 /** Only this many routes are counted by name. Any further routes are counted together. */
 export const MAX_NAMED_ROUTES = 30;
 export const OTHER_ROUTES = '(other)';
-const MAX_ROUTE_LENGTH = 100;
+export const MAX_ROUTE_LENGTH = 100;
 
 /**
  * The labels that hold a path template in common libraries. Spring Boot uses `uri`, prometheus-fastapi-instrumentator

@@ -4,8 +4,10 @@ import type { Finding } from '../../findings/finding.ts';
 import { createFinding } from '../../findings/finding.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import type { LabelledSeries, SelectorText } from '../../promql/selectors.ts';
-import { buildRangeQuery, listQuerySelectors, toHistogramSumSelector } from '../../promql/selectors.ts';
+import { listQuerySelectors } from '../../promql/selectors.ts';
 import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
+import { fetchRepresentativeSeries } from './aggregation/size.ts';
+import { getRequestCounterSource, getSumCounterSource } from './counter-source.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';
 import {
   buildCheckResultForFailedQuery,
@@ -26,7 +28,7 @@ export const checkLatencyQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   if (query.form !== undefined) return checkCountAndSum(runQuery, query, signal);
-  const response = await runQuery(buildRangeQuery(query.histogram, PREFLIGHT_QUERY_RANGE), null, signal);
+  const response = await fetchRepresentativeSeries(runQuery, query.histogram, PREFLIGHT_QUERY_RANGE, null, signal);
   if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
   const { series } = response.value;
   if (series.length > 0) return { findings: checkHistogramBounds(query, series), rawSeries: series };
@@ -45,15 +47,18 @@ const checkCountAndSum = async (
   query: LatencyQuery,
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
-  let rawSeries: readonly LabelledSeries[] = [];
-  for (const selector of [query.histogram, toHistogramSumSelector(query.histogram) ?? query.histogram]) {
-    const response = await runQuery(buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE), null, signal);
-    if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
-    rawSeries = response.value.series;
-    if (rawSeries.length === 0)
-      return { findings: [buildQueryNoDataFinding(query, `${selector} has no data for stable.`, [])], rawSeries };
-  }
-  return { findings: [], rawSeries };
+  const { selector, extract } = getSumCounterSource(query) ?? getRequestCounterSource(query);
+  const sums = extract === undefined ? selector : `${extract}(${selector})`;
+  const response = await runQuery(`count(${sums}) and count(${query.histogram})`, null, signal);
+  // A provider without native histograms rejects `histogram_sum` as an unknown function.
+  if (!response.ok && (extract === undefined || response.problem.code !== 'metric-invalid'))
+    return buildCheckResultForFailedQuery(query, response.problem);
+  const hasData = response.ok && response.value.series.length > 0;
+  // The preset's request counter already shows the scrape interval.
+  return {
+    findings: hasData ? [] : [buildQueryNoDataFinding(query, `${sums} has no data for stable.`, [])],
+    rawSeries: [],
+  };
 };
 
 const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[]): readonly Finding[] => {
@@ -153,7 +158,7 @@ const explainEmptyHistogram = async (
     if (!(await hasSeries(toNameSelector(metric))) && (await hasSeries(`histogram_count(${toNameSelector(base)})`))) {
       return {
         text: `${text} matches no series. ${base} is a native histogram, which has no \`${BUCKET_SUFFIX}\` series.`,
-        advice: 'Configure Prometheus to keep classic buckets too, or analyse a quantile with `query`.',
+        advice: 'Use a preset, configure Prometheus to keep classic buckets too, or analyse a quantile with `query`.',
       };
     }
   } else if (metric !== null && (await hasSeries(toNameSelector(`${metric}${BUCKET_SUFFIX}`)))) {

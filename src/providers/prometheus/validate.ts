@@ -10,6 +10,7 @@ import {
 } from '../../rules/metrics/empty-selector.ts';
 import { checkRecordedRatesUsedAsCounters } from '../../rules/metrics/gauges.ts';
 import { checkThresholdAboveLastBucket } from '../../rules/metrics/last-bucket.ts';
+import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import {
   buildQueryErrorFinding,
   buildQueryNoDataFinding,
@@ -97,8 +98,8 @@ const checkRequestsAndFailuresQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   const [requests, failures] = await Promise.all([
-    runQuery(buildRangeQuery(query.requests, PREFLIGHT_QUERY_RANGE), null, signal),
-    runQuery(buildRangeQuery(query.failures, PREFLIGHT_QUERY_RANGE), null, signal),
+    fetchRepresentativeSeries(runQuery, query.requests, PREFLIGHT_QUERY_RANGE, null, signal),
+    fetchRepresentativeSeries(runQuery, query.failures, PREFLIGHT_QUERY_RANGE, null, signal),
   ]);
   if (!requests.ok || !failures.ok) {
     const failedResponses = [requests, failures].filter((response) => !response.ok);

@@ -139,6 +139,8 @@ export const bindMetricQueries = (
         arm: version,
         replicaLabels: spec.replicaLabels,
         pods: workload.getPodsRef(cache, target, version),
+        ...(spec.kind !== 'measured' &&
+          spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
       };
       const endpoint = spec.endpoint && bindEndpointPlaceholders(spec.endpoint, values);
       if (endpoint !== undefined)

@@ -100,6 +100,7 @@ const probeMetricsEndpoint = async (
       const scrapedSample = scrapedSamples[index];
       if (scrapedSample?.kind === 'error' && scrapedSample.code === 'metrics-unreachable')
         return 'they do not return metrics';
+      if (storedSample?.isAggregated) return 'they have so many series that Prometheus sums them';
       if (
         !isCounterSample(storedSample) ||
         !isCounterSample(scrapedSample) ||

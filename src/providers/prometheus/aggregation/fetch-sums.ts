@@ -1,0 +1,146 @@
+// Fetches a large service's counters as sums for each scrape target, with the timestamps of its scrapes.
+
+import { OTHER_ROUTES } from '../../../analysis/counting/routes.ts';
+import { addSelectorMatchers, type LabelledSeries } from '../../../promql/selectors.ts';
+import { ok } from '../../../util/units.ts';
+import {
+  type CounterOrLatencyQuery,
+  type CounterSource,
+  fetchCounterSeries,
+  selectCountersInStep,
+} from '../counter-source.ts';
+import type { PrometheusQueryResult, RunQuery } from '../response.ts';
+import { type LastSamplesByTarget, sumSeriesLocally } from './local-sums.ts';
+import { type AggregationPlan, estimateSumCount, type SeriesGrouping, selectTotalSeries } from './plan.ts';
+import {
+  buildLabelValuesKey,
+  fetchAtScrapeTimes,
+  isExpressionResult,
+  type ScrapeSubquery,
+  type SubqueryResult,
+  type TimeRange,
+  withConstantLabel,
+} from './subquery.ts';
+
+/** The pods whose series the action sums itself, because a sum in PromQL has fallen. */
+export type LocallySummedPods = Map<string, LastSamplesByTarget>;
+
+export interface SumRequest {
+  readonly query: CounterOrLatencyQuery;
+  readonly source: CounterSource;
+  readonly plan: AggregationPlan;
+  readonly grouping: SeriesGrouping;
+  readonly range: TimeRange;
+  readonly localPods: LocallySummedPods;
+}
+
+/** A step is shorter than the scrape interval, so that a scrape that comes early does not hide the one before it. */
+const STEP_SHARE_OF_SCRAPE_INTERVAL = 0.8;
+
+export const fetchSummedCounters = async (
+  runQuery: RunQuery,
+  request: SumRequest,
+  signal: AbortSignal,
+): Promise<PrometheusQueryResult> => {
+  const { query, source, plan, grouping, range, localPods } = request;
+  const narrowSource = (matchers: readonly string[]): CounterSource => ({
+    ...source,
+    selector: addSelectorMatchers(source.selector, matchers),
+  });
+  const responses = await Promise.all(
+    listShardMatchers(request).map((matchers) =>
+      fetchAtScrapeTimes(runQuery, buildSumSubquery(narrowSource(matchers), plan, grouping), range, signal),
+    ),
+  );
+  const shards: (readonly LabelledSeries[])[] = [];
+  for (const response of responses) {
+    if (!response.ok) return response;
+    shards.push(dropIncompleteLastScrapes(response.value, plan.targetLabels));
+  }
+
+  // A sum falls if the pod restarts, but also if one of its series expires. Only the raw series tell these apart.
+  const seriesByPod = Map.groupBy(shards.flat(), ({ labels }) => labels[plan.podLabel] ?? '');
+  const podResults = await Promise.all(
+    [...seriesByPod].map(async ([pod, series]): Promise<PrometheusQueryResult> => {
+      if (!localPods.has(pod) && !series.some(hasDecrease))
+        return ok({ type: 'matrix', series: series.filter(isExpressionResult) });
+      const memory = localPods.get(pod) ?? new Map();
+      localPods.set(pod, memory);
+      const podSource = narrowSource([`${plan.podLabel}=${JSON.stringify(pod)}`]);
+      const raw = await fetchCounterSeries(runQuery, query, podSource, range, signal);
+      if (!raw.ok) return raw;
+      return ok({ type: 'matrix', series: sumSeriesLocally(raw.value.series, grouping, plan.targetLabels, memory) });
+    }),
+  );
+  const series = podResults.flatMap((result) => (result.ok ? result.value.series : []));
+  return podResults.find((result) => !result.ok) ?? ok({ type: 'matrix', series });
+};
+
+export const buildSumSubquery = (
+  source: CounterSource,
+  { scrapeMs, targetLabels }: AggregationPlan,
+  { labels, partitions }: SeriesGrouping,
+): ScrapeSubquery => {
+  const stepMs = Math.ceil(STEP_SHARE_OF_SCRAPE_INTERVAL * scrapeMs);
+  const expressions = partitions.map(({ matchers, mergedLabel }) => {
+    const counters = selectCountersInStep(
+      { ...source, selector: addSelectorMatchers(source.selector, matchers) },
+      stepMs,
+    );
+    const sum = `sum by (${labels.filter((label) => label !== mergedLabel).join(', ')}) (${counters})`;
+    return mergedLabel === null ? sum : withConstantLabel(sum, mergedLabel, OTHER_ROUTES);
+  });
+  return { expressions, selector: selectTotalSeries(source), targetLabels, stepMs };
+};
+
+const hasDecrease = ({ points }: LabelledSeries): boolean =>
+  points.some(([, value], index) => value < (points[index - 1]?.[1] ?? 0));
+
+/**
+ * Drops a target's last scrape if it has fewer series than the one before. Remote write delivers a scrape in several
+ * parts, so the rest may still arrive. Returns both the sums and the sizes.
+ */
+const dropIncompleteLastScrapes = (
+  { series, sizes }: SubqueryResult,
+  targetLabels: readonly string[],
+): readonly LabelledSeries[] => {
+  const incompleteAtByTarget = new Map<string, number>();
+  for (const { labels, points } of sizes) {
+    const [before, last] = [points.at(-2), points.at(-1)];
+    if (before !== undefined && last !== undefined && last[1] < before[1])
+      incompleteAtByTarget.set(buildLabelValuesKey(labels, targetLabels), last[0]);
+  }
+  const allSeries = [...series, ...sizes];
+  if (incompleteAtByTarget.size === 0) return allSeries;
+  return allSeries.map(({ labels, points }) => {
+    const incompleteAt = incompleteAtByTarget.get(buildLabelValuesKey(labels, targetLabels));
+    return { labels, points: points.filter(([at]) => at !== incompleteAt) };
+  });
+};
+
+/** The most that one request should return and read, to stay well within the size limit and the timeout. */
+const MAX_SHARD_BYTES = 6 * 1024 * 1024;
+const MAX_SHARD_SAMPLES = 1_000_000;
+/** The approximate JSON sizes of a sum's labels and of one point. */
+const LABEL_BYTES = 200;
+const POINT_BYTES = 25;
+/** The characters that end a generated pod name (k8s.io/apimachinery, pkg/util/rand/rand.go). */
+const POD_NAME_ENDINGS = [...'bcdfghjklmnpqrstvwxz2456789'];
+
+/** Splits a large read by the last character of the pod's name, which also works for pods that do not exist yet. */
+const listShardMatchers = ({ source, plan, grouping, range }: SumRequest): readonly (readonly string[])[] => {
+  const scrapes = (range.to - range.from) / plan.scrapeMs;
+  // A histogram has one `_sum` series for about a dozen buckets.
+  const share = source.role === 'sums' && plan.examples.some((labels) => 'le' in labels) ? 0.1 : 1;
+  const bytes = share * estimateSumCount(plan, grouping) * (LABEL_BYTES + POINT_BYTES * scrapes);
+  const neededShards = Math.max(bytes / MAX_SHARD_BYTES, (share * plan.series * scrapes) / MAX_SHARD_SAMPLES);
+  const count = Math.min(POD_NAME_ENDINGS.length, Math.ceil(neededShards));
+  if (count <= 1) return [[]];
+  const endings = Array.from({ length: count - 1 }, (_, shard) =>
+    POD_NAME_ENDINGS.filter((_ending, index) => index % count === shard).join(''),
+  );
+  return [
+    ...endings.map((characters) => [`${plan.podLabel}=~".*[${characters}]"`]),
+    [`${plan.podLabel}!~".*[${endings.join('')}]"`],
+  ];
+};

@@ -1,0 +1,89 @@
+// Reads the result of a PromQL function or sum once per scrape, with the scrape's own timestamp.
+//
+// PromQL stamps a computed value with the time of its evaluation. So a subquery steps through the range, a little
+// faster than the scrapes. Each step takes only the samples since the previous step, and `timestamp` gives the time of
+// that scrape. Both are in one request, so that they come from the same Prometheus replica.
+// https://prometheus.io/docs/prometheus/latest/querying/basics/#subquery
+
+import type { LabelledSeries } from '../../../promql/selectors.ts';
+import { type Ms, ok, type Result } from '../../../util/units.ts';
+import type { QueryProblem, RunQuery } from '../response.ts';
+import { POD_LABELS } from './size.ts';
+
+type Labels = LabelledSeries['labels'];
+
+export interface TimeRange {
+  readonly from: Ms;
+  readonly to: Ms;
+}
+
+export interface ScrapeSubquery {
+  /** The expressions to read. No two of them may return the same labels. */
+  readonly expressions: readonly string[];
+  /** A selector with a series in every scrape that the expressions read. */
+  readonly selector: string;
+  readonly targetLabels: readonly string[];
+  readonly stepMs: Ms;
+}
+
+export interface SubqueryResult {
+  readonly series: readonly LabelledSeries[];
+  /** For each scrape target, the number of the selector's series in each scrape. */
+  readonly sizes: readonly LabelledSeries[];
+}
+
+/** Lists the labels that tell scrape targets apart. One pod may be scraped through two Services, or by two replicas. */
+export const listScrapeTargetLabels = (replicaLabels: readonly string[]): readonly string[] => [
+  ...new Set([...POD_LABELS, 'job', 'service', 'kubernetes_name', ...replicaLabels]),
+];
+
+export const buildLabelValuesKey = (labels: Labels, names: readonly string[]): string =>
+  JSON.stringify(names.map((name) => labels[name] ?? ''));
+
+/** Selects each series' sample in a step, and nothing if it has none. A plain selector would repeat older samples. */
+export const selectSampleInStep = (selector: string, stepMs: Ms): string => `last_over_time(${selector}[${stepMs}ms])`;
+
+export const withConstantLabel = (expression: string, label: string, value: string): string =>
+  `label_replace(${expression}, "${label}", "${value}", "", "")`;
+
+const PART_LABEL = 'canary_rollout_part';
+
+/** True for a result of the expressions, and false for the size of a scrape. */
+export const isExpressionResult = ({ labels }: LabelledSeries): boolean => labels[PART_LABEL] === undefined;
+
+export const fetchAtScrapeTimes = async (
+  runQuery: RunQuery,
+  { expressions, selector, targetLabels, stepMs }: ScrapeSubquery,
+  { from, to }: TimeRange,
+  signal: AbortSignal,
+): Promise<Result<SubqueryResult, QueryProblem>> => {
+  const byTarget = `by (${targetLabels.join(', ')})`;
+  const parts = [
+    withConstantLabel(`max ${byTarget} (timestamp(${selector}))`, PART_LABEL, 'time'),
+    withConstantLabel(`count ${byTarget} (${selectSampleInStep(selector, stepMs)})`, PART_LABEL, 'size'),
+    ...expressions,
+  ];
+  // Steps fall on multiples of their length. The last step must not be before `to`, or the newest scrape is missed.
+  const end = Math.ceil(to / stepMs) * stepMs;
+  const response = await runQuery(`(${parts.join(' or ')})[${Math.ceil(end - from)}ms:${stepMs}ms]`, end, signal);
+  if (!response.ok) return response;
+
+  const seriesByPart = Map.groupBy(response.value.series, ({ labels }) => labels[PART_LABEL]);
+  const scrapeTimesByTarget = new Map<string, ReadonlyMap<Ms, number>>();
+  for (const { labels, points } of seriesByPart.get('time') ?? [])
+    scrapeTimesByTarget.set(buildLabelValuesKey(labels, targetLabels), new Map(points));
+  const withScrapeTimes = ({ labels, points }: LabelledSeries): LabelledSeries => {
+    const secondsByStep = scrapeTimesByTarget.get(buildLabelValuesKey(labels, targetLabels));
+    const scrapes: (readonly [Ms, number])[] = [];
+    for (const [step, value] of points) {
+      const at = Math.round((secondsByStep?.get(step) ?? Number.NaN) * 1000);
+      // Prometheus 2 includes both ends of a range, so a sample at the time of a step is also in the next step.
+      if (at > (scrapes.at(-1)?.[0] ?? from) && at <= to) scrapes.push([at, value]);
+    }
+    return { labels, points: scrapes };
+  };
+  return ok({
+    series: (seriesByPart.get(undefined) ?? []).map(withScrapeTimes),
+    sizes: (seriesByPart.get('size') ?? []).map(withScrapeTimes),
+  });
+};
