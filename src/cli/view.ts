@@ -10,7 +10,12 @@ import { buildControlCommandHeadline, isRolloutOrphaned } from '../report/overvi
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { formatLatencyQuantile } from '../report/responses.ts';
 import { renderRolloutNameAndVersionsLine } from '../report/sections.ts';
-import { formatCohortOrMirrorSuffix, getLatestStepRecord, getNewVersionTrafficShare } from '../report/subject.ts';
+import {
+  formatCohortOrMirrorSuffix,
+  getLatestStepRecord,
+  getNewVersionTrafficShare,
+  listMetricColumns,
+} from '../report/subject.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
@@ -95,7 +100,7 @@ const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
  * names.
  */
 const buildMetricRows = (rollout: Rollout): readonly TableRow[] =>
-  rollout.plan.metrics.map(({ name }) => {
+  listMetricColumns(rollout).map(({ name }) => {
     const metric = getLatestStepRecord(rollout)?.metrics.find((candidate) => candidate.name === name);
     const values = VERSIONS.map((version) =>
       metric === undefined ? UNKNOWN_VALUE : toSafeSingleLine(formatMetricCell(metric, version)),

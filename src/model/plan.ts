@@ -16,6 +16,7 @@ import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
 import { cohortSchema, SHELL_SAFE_ADDRESS_PATTERN } from './cohort-text.ts';
 import type { PlannedController } from './external.ts';
 import { plannedLoadSchema } from './load.ts';
+import { logsSpecSchema } from './logs.ts';
 import {
   basisPointsSchema,
   containerImageSchema,
@@ -489,6 +490,8 @@ const analysisSchema = z.object({
    * action, which does not analyse them.
    */
   pods: modeSchema.exactOptional(),
+  /** The settings of `preset: logs`. Unset if the logs are not analysed. */
+  logs: logsSpecSchema.exactOptional(),
   /** The calibration of each metric that uses the sequential test, by metric name. */
   metrics: z.record(textSchema, calibrationSchema),
 });

@@ -5,6 +5,7 @@ import { requestedCheckSchema, type SmokeOutcome, type WorkflowOutcome } from '.
 import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
 import type { FollowedReleaseState } from './external.ts';
 import { type LoadRound, loadStateSchema } from './load.ts';
+import { type LogsReading, logsStateSchema } from './logs.ts';
 import {
   bypassCountSchema,
   type EvidenceStream,
@@ -465,6 +466,8 @@ export const rolloutSchema = z.object({
   load: loadStateSchema.exactOptional(),
   /** The restarts and failing probes of both versions. Unset until the pods have been read. */
   pods: podsStateSchema.exactOptional(),
+  /** The counts and the evidence of `preset: logs`. Unset until the logs have been read. */
+  logs: logsStateSchema.exactOptional(),
   /**
    * The progress of tasks such as a Helm upgrade or a migration, in a release with the `helm`, `apply` or `followers`
    * input. Unset until a task has run.
@@ -530,6 +533,7 @@ export type RolloutEvent = { readonly now: Ms } & (
   | { readonly kind: 'saved'; readonly effect: number; readonly revision: number }
   | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string; readonly code?: ReasonCode }
   | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
+  | { readonly kind: 'logs-read'; readonly effect: number; readonly reading: LogsReading }
   | { readonly kind: 'smoked'; readonly effect: number; readonly outcome: SmokeOutcome }
   | { readonly kind: 'loaded'; readonly effect: number; readonly rounds: readonly LoadRound[] }
   | { readonly kind: 'workflow-seen'; readonly effect: number; readonly outcome: WorkflowOutcome }
@@ -565,6 +569,8 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
       readonly depth: 'light' | 'full' | 'pods';
     }
   | ({ readonly kind: 'query' } & SampleRequest)
+  /** Counts the errors that both versions have logged since `from`, for `preset: logs`. */
+  | { readonly kind: 'logs'; readonly from: Ms }
   | { readonly kind: 'save'; readonly revision: number }
   /** Raises `minReplicas` of stable's autoscaler, independently of the stage's own write. */
   | { readonly kind: 'resize'; readonly replicas: number }

@@ -9,6 +9,7 @@ import type { CommandName } from './command.ts';
 import { metricEndpointSchema } from './endpoint.ts';
 import type { FollowedControlSpec, FollowedSpec } from './external-spec.ts';
 import type { LoadSpec } from './load.ts';
+import type { LogsSpec } from './logs.ts';
 import type { SourcesSpec } from './providers-spec.ts';
 import {
   basisPointsSchema,
@@ -500,6 +501,8 @@ export interface AnalysisSpec {
    * according to `mode`.
    */
   readonly pods?: 'decide' | 'dry-run';
+  /** The settings of `preset: logs`. Unset unless `metrics` has that entry. */
+  readonly logs?: LogsSpec;
 }
 
 /** The names of the placeholders that queries may use, without their braces. */

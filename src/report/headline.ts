@@ -3,6 +3,7 @@ import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
 import { hasConfigPosition } from '../findings/position.ts';
 import { getRollbackRisk } from '../findings/rollback-risk.ts';
 import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
+import { LOGS_METRIC_NAME } from '../model/logs.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../model/outcome.ts';
 import type { Plan } from '../model/plan.ts';
 import { PODS_METRIC_NAME } from '../model/pod-health.ts';
@@ -105,7 +106,8 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
 const findMainPlanWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
   const { placebo = null, metrics = [] } = foresight ?? {};
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
-  if (plan.metrics.length === 0 && !plan.engine && !plan.load) return 'but only pod readiness is checked';
+  if (plan.metrics.length === 0 && !plan.engine && !plan.load && !plan.judgement.logs)
+    return 'but only pod readiness is checked';
   if (placebo?.kind === 'replayed' && hasTooManyFalsePositives(placebo.rolledBack, placebo.releases))
     return 'but the backtest shows too many false positives';
   if (decidingMetrics.length > 0 && decidingMetrics.every((metric) => metric.kind === 'known' && metric.cost === null))
@@ -248,7 +250,7 @@ const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pe
 const describeCanaryHealth = (rollout: Rollout): string => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
   if (rollout.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
-  if (rollout.plan.metrics.length === 0) return 'its pods are ready';
+  if (rollout.plan.metrics.length === 0 && !rollout.plan.judgement.logs) return 'its pods are ready';
   return metrics.every(isMetricUnanalysed) ? 'waiting for metrics' : 'healthy so far';
 };
 
@@ -467,6 +469,7 @@ const describeFailedMetric = (specs: readonly MetricSpec[], name: string, cause?
   if (cause !== undefined) return inlineText`${CAUSE_TEXTS[cause]} (${inlineCode(name)})`;
   const kind = specs.find((spec) => spec.name === name)?.kind;
   if (kind === undefined && name === PODS_METRIC_NAME) return inlineText`its pods keep restarting or failing probes`;
+  if (kind === undefined && name === LOGS_METRIC_NAME) return inlineText`it logs more errors than stable`;
   const loadFailure = kind === undefined ? describeLoadFailure(name) : null;
   if (loadFailure !== null) return loadFailure;
   if (kind === 'latency') return inlineText`latency too high (${inlineCode(name)})`;

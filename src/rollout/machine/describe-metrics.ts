@@ -3,6 +3,7 @@ import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { formatNumber, formatRate } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
+import { describeStepLogErrors } from './logs.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 import { toStepMetric } from './steps.ts';
 
@@ -10,7 +11,11 @@ type PlannedMetric = Rollout['plan']['metrics'][number];
 
 /** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
 export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
-  [...rollout.metrics.map((state) => describeMetricState(rollout, state, now)), describeLoadErrorRates(rollout)]
+  [
+    ...rollout.metrics.map((state) => describeMetricState(rollout, state, now)),
+    describeLoadErrorRates(rollout),
+    describeStepLogErrors(rollout),
+  ]
     .filter(Boolean)
     .join('; ');
 

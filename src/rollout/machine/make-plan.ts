@@ -306,6 +306,7 @@ const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Pla
     ignoreFirstMs,
     mode,
     pods: spec.pods === 'dry-run' ? 'dry-run' : mode,
+    ...(spec.logs !== undefined && { logs: spec.logs }),
     metrics: Object.fromEntries(byName),
   };
 };

@@ -16,6 +16,7 @@ import type { Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';
 import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
+import { recordLogsReading } from './logs.ts';
 import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
 import { getCanaryReplicasForAllTraffic } from './phases/in-place.ts';
 import { recordLoadRounds } from './phases/load.ts';
@@ -93,6 +94,8 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
       if (shouldReadDrainCounters(rollout))
         return recordDrainCounters(rollout, effect.metrics, event.samples, event.now);
       return recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
+    case 'logs-read':
+      return recordLogsReading(rollout, event.reading, event.now);
     case 'smoked':
       return recordSmokeTestOutcome(rollout, event.outcome, event.now);
     case 'loaded':

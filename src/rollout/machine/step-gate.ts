@@ -1,4 +1,5 @@
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
+import { LOGS_METRIC_NAME } from '../../model/logs.ts';
 import type { PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
@@ -12,6 +13,7 @@ import {
   hasDataForCurrentWeight,
   isAwaitingDelayedData,
 } from './delayed-providers.ts';
+import { areLogsSuspect, findLogsFailure, findLogsWait, needsFinalLogsRead } from './logs.ts';
 import { checkObservedShare, MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
 import { checkCanaryIdleAfterSwitch, listWaitsForStableBaseline } from './switch-gate.ts';
@@ -69,6 +71,8 @@ export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[]
     const wait = findMetricWait(rollout, spec, state);
     if (wait !== null) waits.push(wait);
   }
+  const logsWait = findLogsWait(rollout);
+  if (logsWait !== null) waits.push(logsWait);
   return waits;
 };
 
@@ -104,6 +108,7 @@ export const lacksEndOfStepSample = (rollout: Rollout, { sampledAt, noDataSince 
   (sampledAt ?? 0) < rollout.stage.countedUntil;
 
 export const isAwaitingEndOfStepData = (rollout: Rollout): boolean =>
+  needsFinalLogsRead(rollout) ||
   listMetricsThatCanFailRollout(rollout).some(
     ([spec, state]) =>
       (spec.kind !== 'measured' && lacksEndOfStepSample(rollout, state)) || isAwaitingDelayedData(rollout, spec, state),
@@ -142,7 +147,7 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   if (hasStageFlag(stage, 'isRecheck')) return false;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
-  if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout)) return false;
+  if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout) || findLogsWait(rollout) !== null) return false;
   if (
     listMetricsThatCanFailRollout(rollout).some(
       ([spec, state]) => spec.onNoData !== 'ignore' && !hasDataForCurrentWeight(rollout, spec, state),
@@ -159,8 +164,9 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   );
 };
 
-const isMetricSuspect = ({ metrics }: Rollout, metric: string): boolean =>
-  metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
+const isMetricSuspect = (rollout: Rollout, metric: string): boolean =>
+  (metric === LOGS_METRIC_NAME && areLogsSuspect(rollout)) ||
+  rollout.metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
 
 /** Returns the waits caused by suspicious metrics. They block every stage that would raise the weight. */
 export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] =>
@@ -170,6 +176,7 @@ export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] 
 
 /** True if a metric that can fail the rollout looks worse on the canary, and so keeps the weight from rising. */
 export const hasSuspectMetric = (rollout: Rollout): boolean =>
+  areLogsSuspect(rollout) ||
   listMetricsThatCanFailRollout(rollout).some(
     ([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null,
   );
@@ -211,6 +218,7 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
   }
   if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;
   return (
+    findLogsFailure(rollout) ??
     checkCanaryIdleAfterSwitch(rollout) ??
     checkNoDataTimeout(rollout, now) ??
     (isStepIntervalOver(rollout) ? checkObservedShare(rollout) : null)

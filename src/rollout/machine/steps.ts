@@ -4,6 +4,7 @@ import type { MetricState, Rollout, StepMetric, StepRecord } from '../../model/r
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { VerificationLevel } from '../../model/traffic.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
+import { listLogsStepMetrics } from './logs.ts';
 import { computeObservedShare } from './observed-share.ts';
 
 /** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */
@@ -26,7 +27,7 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
     observedShare: share?.share ?? null,
     verdict,
     endedAt: verdict === 'running' ? null : now,
-    metrics: rollout.metrics.map((metric) => toStepMetric(rollout, metric)),
+    metrics: [...rollout.metrics.map((metric) => toStepMetric(rollout, metric)), ...listLogsStepMetrics(rollout)],
   };
   return { ...rollout, steps: [...rollout.steps.slice(0, -1), updatedRecord] };
 };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { groupCanaryLogErrors } from '../../../../src/analysis/pods/error-lines.ts';
+import { groupCanaryLogErrors } from '../../../../src/analysis/logs/error-groups.ts';
 import type { PodDiagnostics } from '../../../../src/model/pod-diagnostics.ts';
 import { buildLogErrorsSection } from '../../../../src/report/pod-diagnostics.ts';
 
