@@ -26,6 +26,8 @@ app.get('/api/:resource', (request, response) => {
   const isBroken = FAULT === 'fail100' || PAGE_SIZE === '0' || (FAULT === 'fail50' && Math.random() < 0.5);
   if (isBroken || (FAULT === 'fail-pay' && request.params.resource === 'pay'))
     throw new TypeError('total is undefined');
+  if (FAULT === 'caught' && Math.random() < 0.2)
+    console.error('cannot save the order:', new Error('no column `total` in postgres://shop:hunter2-secret@db/orders'));
   setTimeout(() => response.json({ ok: true }), 20);
 });
 app.listen(8080, () => console.log('listening on 8080'));
