@@ -52,9 +52,12 @@ const buildShopWithProbes = ({
   replicas = 3,
   probePath = '/healthz',
   probeSeconds = 10,
+  probeCommand,
 }: Scenario): readonly KubeObject[] => {
   const objects = buildShopObjects({ replicas }) as KubeObject[];
-  const probe = { httpGet: { path: probePath, port: 'http' }, periodSeconds: probeSeconds };
+  const handler =
+    probeCommand === undefined ? { httpGet: { path: probePath, port: 'http' } } : { exec: { command: probeCommand } };
+  const probe = { ...handler, periodSeconds: probeSeconds };
   for (const deployment of objects.filter(({ kind }) => kind === 'Deployment'))
     for (const container of viewSpec<{ template: PodTemplate }>(deployment).template.spec.containers)
       Object.assign(container, { readinessProbe: probe, livenessProbe: probe });
@@ -100,7 +103,7 @@ const createPlatform = (
           pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => getPodsByUid().get(uid)?.name ?? []),
         }),
       ),
-    restart: (pod) => sandbox.restart('shop', pod),
+    restart: (pod) => sandbox.restart('shop', pod, 'OOMKilled'),
     samples: sandbox.prometheus.samples,
     scrapeMs,
   };

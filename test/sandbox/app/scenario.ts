@@ -89,6 +89,8 @@ export interface Scenario {
   /** Whether the app counts readiness probes, liveness probes and scrapes as requests. Defaults to true. */
   readonly countsProbes?: boolean;
   readonly probePath?: string;
+  /** Makes the probes `exec` probes with this command. They request `probePath`, whatever the command shows. */
+  readonly probeCommand?: readonly string[];
   /** The period of the readiness and liveness probes. Defaults to 10. */
   readonly probeSeconds?: number;
   /** True if all pods are scraped at the same moment. Otherwise each pod has its own offset, as in Prometheus. */
