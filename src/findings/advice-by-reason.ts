@@ -1,5 +1,4 @@
 import type { Reason, ReasonCode } from '../model/reason.ts';
-import type { PresetFailureCause } from '../model/signals.ts';
 import { type AdviceParts, splitAdviceIntoTextAndSnippet } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 
@@ -72,7 +71,8 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'internal-error': 'Please report it, with the log of this job',
 };
 
-const NEXT_STEP_BY_CAUSE: Readonly<Record<PresetFailureCause, string | null>> = {
+const NEXT_STEP_BY_CAUSE: Readonly<Record<NonNullable<Reason['cause']>, string | null>> = {
+  'oom-killed': "Reduce the new version's memory use or raise the container's memory limit, and release again",
   'client-errors':
     'Fix the new version and release it. If the new statuses are intended, such as a login or a redirect, add `client-errors: false` to the preset for this release',
   unanswered: "Look for a deadlock or an exhausted connection pool in the canary's logs, and release the fixed version",

@@ -302,6 +302,7 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
  */
 const formatReasonSuffix = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, now: Ms): InlineText => {
   if (reason === null) return inlineText``;
+  if (reason.cause === 'oom-killed') return inlineText`: the canary ran out of memory (OOMKilled)`;
   if (reason.code === 'metric-failed' && reason.metric !== null)
     return inlineText`: ${describeFailedMetric(plan.metrics, reason.metric, reason.cause)}`;
   return inlineText`: ${formatReasonClause(reason, now)}`;

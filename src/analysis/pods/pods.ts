@@ -6,6 +6,7 @@ import type { Ms, VersionRole } from '../../util/units.ts';
 import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
 import { formatEvidenceScore } from '../comparison/verdict-text.ts';
 import { DEFAULT_TOLERANCE } from '../service/overdispersion-estimate.ts';
+import { describeOomKill, findCanaryOnlyOomKill } from './oom-kills.ts';
 
 const POD_TEST_SETTINGS: EvidenceSettings = {
   steps: 1,
@@ -45,7 +46,7 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
   const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
   const pods: TrackedPod[] = [];
   let { restarts, unready, end } = before;
-  for (const { ends, ...pod } of observedPods) {
+  for (const { ends, createdAt: _createdAt, oomKills: _oomKills, ...pod } of observedPods) {
     const previous = trackedPods.get(pod.name);
     if (previous === undefined) {
       if (pod.isReady) pods.push({ ...pod, restarted: 0, isDown: false });
@@ -98,7 +99,7 @@ export const updatePodHealthEvidence = (
   const evidence = hasNewFailures
     ? updateEvidence(state.evidence, { step: 0, subject, reference, frozen: null }, POD_TEST_SETTINGS)
     : state.evidence;
-  return { at, isDue: false, stable, canary, evidence };
+  return { ...state, at, isDue: false, stable, canary, evidence };
 };
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
@@ -120,11 +121,13 @@ export const describePodFailures = ({ canary, stable }: PodsState): string | nul
     ? null
     : `canary pods ${describeRestartsAndUnreadiness(canary)}, stable pods ${describeRestartsAndUnreadiness(stable)}`;
 
-/** Explains why the canary's pod restarts or unreadiness require a rollback. Returns null if they do not. */
+/** Explains why the canary's OOM kill, restarts or unreadiness require a rollback. Returns null if they do not. */
 export const findPodHealthRollbackReason = (
   state: PodsState,
   { rollbackOdds, minFailures }: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures'>,
 ): string | null => {
+  const oomKill = findCanaryOnlyOomKill(state);
+  if (oomKill !== null) return describeOomKill(oomKill);
   if (countPodFailures(state.canary) < minFailures) return null;
   const crashLoopingPod =
     state.stable.restarts === 0
