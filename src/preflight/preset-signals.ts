@@ -9,6 +9,7 @@ import {
   OTHER_ROUTES,
   readRouteFromLabels,
 } from '../analysis/counting/routes.ts';
+import { inferHiddenProbes } from '../analysis/service/hidden-probes.ts';
 import { listPodCountsPerScrapeInterval } from '../analysis/service/history.ts';
 import { sumRequestCounts } from '../analysis/service/overdispersion-estimate.ts';
 import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/service/user-history.ts';
@@ -64,7 +65,7 @@ const selectProbesCountedAsRequests = (
 ): readonly CountedProbe[] => {
   if (areRouteLabelsPaths(routeLabels))
     return podProbes
-      .filter(({ path }) => !isProbeRoute(path) && routes.includes(path))
+      .filter(({ path }) => path !== null && !isProbeRoute(path))
       .map(({ path, everyMs, isStartup }) => ({ route: path, everyMs, isStartup }));
   return routes.some(isProbeRoute)
     ? []
@@ -98,14 +99,17 @@ export const withDetectedLabelsAndProbes = (
     routes: trackedRoutes,
   };
   if (podLabel === null || !isPresetCheckEnabled(metric.signals, 'exclude-probes')) return { ...metric, signals };
-  const signalsWithProbes = {
-    ...signals,
-    probes: selectProbesCountedByApp(
-      usableHistory,
-      signals,
-      selectProbesCountedAsRequests(podProbes, routeLabels, routes),
-    ),
-  };
+  // A path that no series has may be counted under another one, such as a catch-all route.
+  const isHidden = ({ path }: PodProbe): boolean =>
+    path === null || (areRouteLabelsPaths(routeLabels) && !routes.includes(path));
+  const visibleProbes = podProbes.filter((probe) => !isHidden(probe));
+  const probes = selectProbesCountedByApp(
+    usableHistory,
+    signals,
+    selectProbesCountedAsRequests(visibleProbes, routeLabels, routes),
+  );
+  const hiddenProbes = inferHiddenProbes(usableHistory, { ...signals, probes }, routes, podProbes.filter(isHidden));
+  const signalsWithProbes = { ...signals, probes: [...probes, ...hiddenProbes] };
   const areProbesSeparable = areRouteLabelsPaths(routeLabels) || routes.some(isProbeRoute);
   return {
     ...metric,

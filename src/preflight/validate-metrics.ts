@@ -110,7 +110,7 @@ const validateMetricsOnce = async (
     createSeriesLookupBySelector(source, bindToStable, input),
   );
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
-  const probes = listReleasedContainerProbes(input, target, cache);
+  const probes = listStableProbes(input, target, cache);
   const queries = bindToStable(resolution.metrics).map((query) =>
     query.probePaths === undefined ? query : { ...query, probePaths: probes.map(({ path }) => path) },
   );
@@ -196,15 +196,14 @@ const checkQueriesAgainstStable = async (
   return { ...providerCheck, findings: [...confirmedFindings.map(downgradeIfRollback), ...providerCheck.findings] };
 };
 
-/** Lists the health probes of the released containers only, because a sidecar serves its own probes. */
-const listReleasedContainerProbes = (
-  { workload }: MetricsCheckInput,
-  target: Target,
-  cache: ObjectCache,
-): readonly PodProbe[] => {
+/** Lists stable's probes. Those of a sidecar have no path, because only history shows whether they reach the app. */
+const listStableProbes = ({ workload }: MetricsCheckInput, target: Target, cache: ObjectCache): readonly PodProbe[] => {
   const probes = workload.listPods(cache, target, 'stable').slice(0, 1).flatMap(listPodProbes);
   const releasedContainers = target.images.map(({ container }) => container);
-  return probes.filter(({ container }) => releasedContainers.length === 0 || releasedContainers.includes(container));
+  const isReleased = ({ container }: PodProbe): boolean =>
+    releasedContainers.length === 0 || releasedContainers.includes(container);
+  const sidecarProbes = probes.filter((probe) => !isReleased(probe));
+  return [...probes.filter(isReleased), ...sidecarProbes.map((probe) => ({ ...probe, path: null }))];
 };
 
 /**

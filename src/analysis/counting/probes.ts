@@ -8,7 +8,7 @@ import {
   type ScrapeReading,
   toRouteCountKey,
 } from '../../model/readings.ts';
-import { isPresetCheckEnabled, type Signals } from '../../model/signals.ts';
+import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../model/signals.ts';
 import { getHttpStatusClass, isHttpStatusOrZero } from '../../promql/statuses.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import type { Cursors } from './increments.ts';
@@ -80,11 +80,33 @@ const subtractRequestsFromScrapeCounts = (
  */
 type PollMemory = Record<string, Cursors[string]>;
 
+/**
+ * Returns the probes to subtract. A client that calls as regularly as a probe looks like one in stable's history, but
+ * it follows the weight. An inferred probe is therefore dropped once any pod goes without it for two periods.
+ */
+const dropDisprovedProbes = (
+  probes: readonly CountedProbe[],
+  reading: ScrapeReading,
+  memory: PollMemory,
+  { pod, perScrape }: { readonly pod: string; readonly perScrape: number },
+): readonly CountedProbe[] => {
+  for (const { route, everyMs, isStartup, isInferred } of probes) {
+    if (isInferred !== true || isStartup) continue;
+    const requests =
+      route === null ? reading.requests - perScrape : (reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0);
+    const key = `heard|${pod}|${route}`;
+    const heardAt = memory[key]?.[0];
+    if (requests > 0) memory[key] = [reading.to, 0];
+    else if (heardAt !== undefined && reading.to - heardAt > 2 * everyMs) memory[`unprobed|${route}`] = [reading.to, 0];
+  }
+  return probes.filter(({ route, isInferred }) => isInferred !== true || memory[`unprobed|${route}`] === undefined);
+};
+
 const subtractProbesAndScrapes = (
   reading: ScrapeReading,
   memory: PollMemory,
   version: VersionRole,
-  { probes, scrapes }: Signals,
+  { probes: expectedProbes, scrapes }: Signals,
 ): ScrapeReading => {
   const pod = `${version}|${reading.pod ?? ''}`;
   const isFirst = memory[`probed|${pod}`] === undefined;
@@ -94,6 +116,7 @@ const subtractProbesAndScrapes = (
   // without any proves that this app does not count them.
   if (scrapes === 'maybe' && reading.requests === 0 && !isFirst) memory['scrapes'] = [reading.to, 0];
   const perScrape = scrapes === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
+  const probes = dropDisprovedProbes(expectedProbes, reading, memory, { pod, perScrape });
   let rest = reading;
   for (const route of new Set([...probes.map((probe) => probe.route), null])) {
     const routeProbes = probes.filter((probe) => probe.route === route);
@@ -101,7 +124,9 @@ const subtractProbesAndScrapes = (
       routeProbes.reduce((sum, probe) => sum + (probe.isStartup === isStartup ? ms / probe.everyMs : 0), 0);
     const key = `debt|${pod}|${route}`;
     const toSubtract =
-      estimateProbeCount(false) + (route === null ? perScrape : 0) + (memory[key]?.[1] ?? routeProbes.length);
+      estimateProbeCount(false) +
+      (route === null ? perScrape : 0) +
+      Math.min(2 * routeProbes.length, memory[key]?.[1] ?? routeProbes.length);
     const before = rest.requests;
     if (isStarting)
       rest = subtractRequestsFromScrapeCounts(

@@ -45,6 +45,9 @@ const HEALTH_ROUTE_PATTERN =
   /^(?:\/(?:api|v\d+|q|-))*\/_{0,2}(?:health(?:z|y|[-_]?check)?|livez|liveness|readyz|readiness)(?:\/(?:live(?:ness)?|ready|readiness|started|startup))?\/?$/i;
 const MANAGEMENT_ROUTE_PATTERN = /^(?:\/q)?\/metrics\/?$|^\/actuator(?:\/|$)|^\/-\/ready$|^grpc\.health\.v1\.Health\//;
 
+/** True for routes that exist only for health probes. */
+export const isHealthRoute = (route: string): boolean => isProbeRoute(route) && !/metrics|prometheus/.test(route);
+
 /**
  * True for routes that exist only for health probes and metrics scrapes. Routes such as `/` and `/ping` may also have
  * users, and are handled in probes.ts.

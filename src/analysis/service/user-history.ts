@@ -30,7 +30,11 @@ const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries 
 const getSeriesRoute = (series: Series, { routeLabels }: Signals): string =>
   readRouteFromLabels(parseSeriesLabels(series.id), routeLabels);
 
-const listScrapeIntervalsForRoute = (sample: Sample, signals: Signals, route: string | null): readonly PodInterval[] =>
+export const listScrapeIntervalsForRoute = (
+  sample: Sample,
+  signals: Signals,
+  route: string | null,
+): readonly PodInterval[] =>
   listPodCountsPerScrapeInterval(
     mapSampleSeries(withAppPodNames(sample, signals), (series) =>
       route === null || getSeriesRoute(series, signals) === route ? series : withZeroValues(series),
@@ -44,7 +48,7 @@ interface PodWindow {
   readonly requests: number;
 }
 
-const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] =>
+export const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] =>
   [...Map.groupBy(intervals, ({ pod }) => pod).values()].flatMap((podIntervals) => {
     const windows: PodWindow[] = [];
     let currentWindow: PodWindow = { ms: 0, scrapes: 0, requests: 0 };
@@ -61,14 +65,14 @@ const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms)
     return windows;
   });
 
-const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly CountedProbe[] =>
+export const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly CountedProbe[] =>
   probes.filter(({ isStartup }) => !isStartup);
 
 /**
  * True if the pods almost always counted at least as many requests as the expected health probes. An app that falls
  * below that number cannot be counting its probes.
  */
-const doRequestsAlwaysCoverProbes = (
+export const doRequestsAlwaysCoverProbes = (
   intervals: readonly PodInterval[],
   probes: readonly CountedProbe[],
   perScrape: number,

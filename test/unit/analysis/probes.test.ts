@@ -42,6 +42,14 @@ describe('subtraction of probe requests without a path label', () => {
     ).toEqual([0, 0, 0, 10]);
   });
 
+  test('stops subtracting an inferred probe once a pod has gone without it for two periods', () => {
+    const signals = { ...SIGNALS, probes: [{ route: null, everyMs: 10_000, isStartup: false, isInferred: true }] };
+
+    expect(
+      countUserRequests(buildReadings([[1], [0], [0], [1], [2]]), { signals }).map(([requestCount]) => requestCount),
+    ).toEqual([0, 0, 0, 1, 2]);
+  });
+
   test('subtracts a smoke test request once', () => {
     const checks = { at: 20_000, requests: [{ path: '/pay', status: null }] };
     const signals = { ...SIGNALS, probes: [] };
@@ -97,6 +105,19 @@ test('lists only the probes that send an HTTP request to the pod', () => {
     { container: 'app', path: '/ready', everyMs: 5_000, isStartup: false },
     { container: 'app', path: '/up', everyMs: 10_000, isStartup: true },
   ]);
+});
+
+test.each([
+  ['podcli check http localhost:9898/readyz', '/readyz'],
+  ['/bin/grpc_health_probe -addr=:5000', 'grpc.health.v1.Health/Check'],
+  ['/app/healthcheck.sh', null],
+  ['pg_isready -h localhost', null],
+])('reads the path of the exec probe `%s` as %s', (command, path) => {
+  const containers = [{ name: 'app', readinessProbe: { exec: { command: command.split(' ') } } }];
+
+  expect(listPodProbes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers } })).toMatchObject(
+    [{ path }],
+  );
 });
 
 test.each([
