@@ -29,6 +29,7 @@ const IMAGES = {
       'hang',
       'not-found',
       'empty',
+      'leak',
       'unauthorized',
       'fail50',
       'fail100',

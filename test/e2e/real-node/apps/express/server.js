@@ -16,9 +16,12 @@ app.get('/incident/:seconds', (request, response) => {
   incidentEndsAt = Date.now() + 1000 * Number(request.params.seconds);
   response.send('ok');
 });
+/** @type {Buffer[]} */
+const leaked = [];
 app.get('/api/:resource', (request, response) => {
   response.set('x-version', version);
   if (Date.now() < incidentEndsAt && Math.random() < 0.5) return void response.sendStatus(500);
+  if (FAULT === 'leak') leaked.push(Buffer.alloc(16 * 2 ** 20, 1));
   if (FAULT === 'hang') return;
   if (FAULT === 'not-found') return void response.sendStatus(404);
   if (FAULT === 'empty') return void response.end();
