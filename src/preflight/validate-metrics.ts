@@ -112,7 +112,7 @@ const validateMetricsOnce = async (
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
   const probes = listStableProbes(input, target, cache);
   const queries = bindToStable(resolution.metrics).map((query) =>
-    query.probePaths === undefined ? query : { ...query, probePaths: probes.map(({ path }) => path) },
+    query.probePaths === undefined ? query : { ...query, probePaths: probes.flatMap(({ path }) => path ?? []) },
   );
   const providerCheck = await checkQueriesAgainstStable(input, source, resolution.metrics, bindToStable);
   const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = providerCheck;
