@@ -97,10 +97,18 @@ const getTimeAllTargetsWereScraped = (readings: readonly ScrapeReading[], scrape
   return Math.min(...lastScrapeTimes.filter((at) => Math.max(...lastScrapeTimes) - at <= 2 * scrapeMs));
 };
 
+/** With `sticky`, one quiet client may be all that the canary has. It is then idle only up to one request in this time. */
+const STICKY_STRAY_REQUEST_INTERVAL_MS: Ms = 30_000;
+
+const isCanaryStillIdle = ({ answered, due, ms }: TrafficCounts['silence'], isSticky: boolean): boolean =>
+  answered <= Math.max(0.5, MAX_STRAY_REQUEST_SHARE * due) &&
+  (!isSticky || answered <= 1 + ms / STICKY_STRAY_REQUEST_INTERVAL_MS);
+
 const addRequestsToStepTraffic = (
   before: TrafficCounts,
   slice: WeightPeriod,
   { canary, stable }: Readonly<Record<VersionRole, number>>,
+  isSticky: boolean,
 ): TrafficCounts => {
   const { step, weight } = slice;
   const ms = slice.to - slice.from;
@@ -119,7 +127,7 @@ const addRequestsToStepTraffic = (
   return {
     ...before,
     steps: [...before.steps.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS),
-    silence: silence.answered > Math.max(0.5, MAX_STRAY_REQUEST_SHARE * silence.due) ? NO_SILENCE : silence,
+    silence: isCanaryStillIdle(silence, isSticky) ? silence : NO_SILENCE,
   };
 };
 
@@ -129,7 +137,7 @@ const addRequestsToStepTraffic = (
  */
 export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { canary = [], stable = [] } = metric.recent?.readings ?? {};
-  const { engine, timings } = rollout.plan;
+  const { engine, target, timings } = rollout.plan;
   // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
   // status, which is some seconds late.
   const isApplicable = spec.kind === 'counted' && spec.signals !== undefined && engine === undefined;
@@ -157,10 +165,15 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
     .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
     .reduce(
       (accumulated, slice) =>
-        addRequestsToStepTraffic(accumulated, slice, {
-          canary: estimateRequestsInTimeRange(canary, 'canary', slice, periods),
-          stable: estimateRequestsInTimeRange(stable, 'stable', slice, periods),
-        }),
+        addRequestsToStepTraffic(
+          accumulated,
+          slice,
+          {
+            canary: estimateRequestsInTimeRange(canary, 'canary', slice, periods),
+            stable: estimateRequestsInTimeRange(stable, 'stable', slice, periods),
+          },
+          target.sticky !== undefined,
+        ),
       before,
     );
   return { ...metric, traffic: { ...traffic, until } };

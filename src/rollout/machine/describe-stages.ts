@@ -82,7 +82,7 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'all-traffic': (rollout) => `Shifting ${formatAllTrafficPhrase(rollout)} to the canary`,
   'full-load': () => 'Analysing the canary at full load',
   recheck: ({ rechecks }) =>
-    `Setting canary weight to 0 to see whether this stops. ${rechecks?.at(-1)?.reason.text ?? ''}`,
+    `Rechecking at weight 0 whether the canary is the cause. ${rechecks?.at(-1)?.reason.text ?? ''}`,
   commit: () => 'Promoting. Automatic rollback is no longer available',
   'update-stable': ({ plan, traffic }) => {
     const text = `Updating stable Deployment ${plan.target.deployment}`;

@@ -128,10 +128,13 @@ const createStepRecord = (rollout: Rollout, now: Ms): StepRecord => ({
   metrics: [],
 });
 
+const isNextInSequence = (definition: StageDefinition, rollout: Rollout): boolean =>
+  !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout);
+
 /** Enters a phase at its first stage that applies. */
 export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => {
   const inPhase = { ...rollout, phase };
-  const firstStage = STAGES_BY_PHASE[phase].find((definition) => definition.applies(inPhase));
+  const firstStage = STAGES_BY_PHASE[phase].find((definition) => isNextInSequence(definition, inPhase));
   return firstStage === undefined ? inPhase : enterStage(inPhase, firstStage, now);
 };
 
@@ -142,7 +145,7 @@ export const findNextStageDefinition = (rollout: Rollout): StageDefinition | nul
   return (
     definitions
       .slice(index + 1)
-      .find((definition) => !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout)) ?? null
+      .find((definition) => isNextInSequence(definition, rollout)) ?? null
   );
 };
 

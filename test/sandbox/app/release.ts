@@ -2,7 +2,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { LAST_RELEASE_ANNOTATION } from '../../../src/kube/objects/last-release.ts';
 import type { RbacRule } from '../cluster/access.ts';
 import { isSandboxPodReady } from '../cluster/kubelet.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
@@ -15,6 +14,7 @@ import type { Scenario } from './scenario.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const NEW_IMAGE = 'registry.example/checkout:1.4.2';
+const LAST_RELEASE_ANNOTATION = 'canary-rollout.github.io/last-release';
 /** Stable has served for longer than the history that the action reads. */
 const HISTORY_MS = 16 * 60_000;
 /** A scrape interval that disables the sandbox's own scraping, because the app stores its own scrapes. */
@@ -74,7 +74,7 @@ export interface DeployedApp {
   readonly others?: readonly { readonly name: string; readonly route: string }[];
 }
 
-const BACKENDS_WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
+const BACKENDS_WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1, setCookie: undefined }];
 
 const createPlatform = (
   sandbox: Sandbox,
@@ -97,7 +97,8 @@ const createPlatform = (
     pods: () => [...getPodsByUid().values()].filter(({ name }) => isAppPod(name)),
     backends: () =>
       (route === null ? BACKENDS_WITHOUT_ROUTE : (cluster.dataPlane.rules.get(route)?.[0]?.backends ?? [])).map(
-        ({ service, weight }) => ({
+        ({ service, weight, setCookie }) => ({
+          cookie: setCookie,
           service: service.replace('shop/', ''),
           weight,
           pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => getPodsByUid().get(uid)?.name ?? []),

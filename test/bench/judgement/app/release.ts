@@ -18,6 +18,7 @@ import {
   listReasonsStepMustWait,
 } from '../../../../src/rollout/machine/step-gate.ts';
 import { updateStepRecord } from '../../../../src/rollout/machine/steps.ts';
+import { getStickyRound } from '../../../../src/rollout/machine/sticky-round.ts';
 import { bindMetricQueries } from '../../../../src/rollout/reconciler/sampling.ts';
 import { ALL_TRAFFIC } from '../../../../src/util/units.ts';
 import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
@@ -55,7 +56,7 @@ export interface AnalysedReleaseResult {
 const createSimulatedCluster = (scenario: Scenario, seed: number) => {
   const { replicas = 3, startSeconds = 10 } = scenario;
   const samples: SeriesStore = new Map();
-  const state = { now: START_TIME, weight: 0, readyAt: [] as number[] };
+  const state = { now: START_TIME, weight: 0, stickyRound: 0, readyAt: [] as number[] };
   const stable = Array.from({ length: replicas }, (_, index) => ({
     name: `checkout-old-${index}`,
     isNew: false,
@@ -70,7 +71,12 @@ const createSimulatedCluster = (scenario: Scenario, seed: number) => {
   const listReadyPodNames = (pods: readonly PodStatus[]): readonly string[] =>
     pods.flatMap((pod) => (pod.isReady ? pod.name : []));
   const backends = () => [
-    { service: 'checkout', weight: 10_000 - state.weight, pods: listReadyPodNames(stable) },
+    {
+      service: 'checkout',
+      weight: 10_000 - state.weight,
+      pods: listReadyPodNames(stable),
+      cookie: `stable-${state.stickyRound}`,
+    },
     { service: 'checkout-canary', weight: state.weight, pods: listReadyPodNames(listCanaryPods()) },
   ];
   const platform = {
@@ -185,6 +191,7 @@ const analyseWeight = async (
   cluster.scale(pods);
   while (cluster.readyPods() < pods) cluster.pass(TICK_MS);
   state.weight = step?.weight ?? ALL_TRAFFIC;
+  if (plan.target.sticky !== undefined) state.stickyRound = getStickyRound(before);
   let rollout = step === undefined ? enterFullLoadStage(before, state.now) : enterBakeStage(before, index, state.now);
   const isWaiting = (): boolean =>
     step === undefined
