@@ -192,7 +192,8 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
   const { scenario, totals } = state;
   const newShare = computeNewVersionShare(state, backends);
   const age = (state.ticks * TICK_MS) / 1000;
-  for (let remaining = drawArrivalCount(state, scenario.rps ?? 50); remaining > 0; remaining -= 1) {
+  const rps = (scenario.rps ?? 50) * (scenario.rpsFactor?.(age) ?? 1);
+  for (let remaining = drawArrivalCount(state, rps); remaining > 0; remaining -= 1) {
     const visitor = state.visitor(now);
     const destination = pickDestination(state, selectVisitorBackends(visitor, backends));
     if (destination === null) continue;

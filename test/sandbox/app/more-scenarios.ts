@@ -15,7 +15,7 @@ import { buildAfterIncidentScenario, INCIDENTS } from './incidents.ts';
 import { type Scenario, STATUS_HANGS } from './scenario.ts';
 
 /** Turns a share of the requests into long polls. Most of them wait for the whole 25 s. */
-const simulateLongPolls =
+export const simulateLongPolls =
   (share: number): Change =>
   (_, { random }) =>
     random() < share ? { route: '/events', code: 200, ms: random() < 0.7 ? 25_000 : 25_000 * random() } : null;
@@ -34,6 +34,9 @@ const beTwiceAsSlow = injectFault(matchEveryRequest, slowDownBy(2));
 
 /** Makes both versions six times as slow, for ten minutes from the second step on. */
 const slowDownBothVersions: Change = ({ ms }, { seconds }) => (seconds >= 90 && seconds < 690 ? { ms: ms * 6 } : null);
+
+/** Lets the traffic fall from two minutes before the release on, as at the end of a working day. */
+export const halveEveryTenMinutes = (age: number): number => 0.5 ** (Math.max(0, age - 800) / 600);
 
 const HEAVY_TENANT = { rps: 3, from: 10, seconds: 3600, sticks: true, route: '/search', code: 200, ms: 600 };
 const FEW_STICKY_CLIENTS = {
@@ -71,6 +74,11 @@ export const MORE_SCENARIOS: readonly Scenario[] = [
     ...buildAfterIncidentScenario(INCIDENTS['50% for 2m'], 0.2, { exporter: 'traefik' }),
     name: '20%-after-an-incident',
   },
+  buildBadRelease('no-users-exec-probes', injectFault(matchEveryRequest, respondWithStatus(500)), {
+    exporter: 'express',
+    rps: 0,
+    probeCommand: ['/app/healthcheck.sh'],
+  }),
   buildGoodRelease('fixes-a-fast-failing-route', {
     change: ({ route }, { isNew, age }) => (!isNew && age > 600 && route === '/search' ? { code: 500, ms: 3 } : null),
   }),
@@ -83,6 +91,7 @@ export const MORE_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('equal-without-buckets', { exporter: 'spring', rps: 20 }),
   buildGoodRelease('equal-beside-long-polls', { exporter: 'istio', change: simulateLongPolls(0.3) }),
   buildGoodRelease('equal-bypass-50%', { bypass: 0.5 }),
+  buildGoodRelease('equal-traffic-falls', { bypass: 0.3, rpsFactor: halveEveryTenMinutes }),
   buildGoodRelease('equal-few-sticky-clients', FEW_STICKY_CLIENTS),
   buildGoodRelease('cold-90s-second-release', {
     change: simulateColdStart(45),

@@ -78,6 +78,8 @@ export interface Scenario {
   readonly expect: 'promoted' | 'rolled-back' | 'limit';
   /** User requests per second. Defaults to 50. */
   readonly rps?: number;
+  /** Returns the multiple of `rps` that arrives, from the seconds since the app started. Defaults to 1. */
+  readonly rpsFactor?: (age: number) => number;
   /** The number of stable pods. Defaults to 3. */
   readonly replicas?: number;
   /** The share of requests that fail with 500 on both versions. Defaults to 0.5%. */

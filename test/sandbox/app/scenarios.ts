@@ -131,7 +131,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   ),
   buildBadRelease('route-2%-10x-slower', injectFault(isCheckoutRequest, slowDownBy(10))),
   // Faults that do not appear in the request counters, or that appear in those of both versions.
-  buildUndecidableRelease('oom-after-4min', { oomSeconds: 240 }),
+  { name: 'oom-after-4min', expect: 'rolled-back', oomSeconds: 240 },
   buildUndecidableRelease('error-logs-only', { change: injectFault(isCheckoutRequest, () => ({})), logsErrors: true }),
   buildBadRelease('hammers-the-database', simulateSharedOverload(failWith500, 0.5)),
   // Good releases, which should not be rolled back.
