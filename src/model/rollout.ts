@@ -34,6 +34,7 @@ import {
   countSchema,
   durationSchema,
   elapsedSchema,
+  flagSchema,
   type Infer,
   instantSchema,
   textSchema,
@@ -341,6 +342,8 @@ export const rolloutSchema = z.object({
   suspectedMs: elapsedSchema,
   /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
   suspectedUntil: instantSchema,
+  /** True once the canary has had all traffic. A rollback from then on is reported as one at 100%. */
+  hadAllTraffic: flagSchema,
   /** The times that the weight was set to 0 to recheck a finding, oldest first. Unset if there were none. */
   rechecks: z.array(recheckSchema).max(100).exactOptional(),
   /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */

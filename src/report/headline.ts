@@ -200,6 +200,8 @@ const formatStepPosition = (rollout: Rollout): string =>
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { to }] = [formatRollbackTargetVersion(rollout), formatOldAndNewVersion(rollout.plan)];
+  if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.finishedAt === null)
+    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.rechecks?.at(-1)?.reason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
     case 'preparing':
       return buildStartingHeadline(rollout);
@@ -292,6 +294,7 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
   if (hasStageFlag(stage, 'isFallbackToCanary'))
     return inlineText`${shareText}halting; the canary keeps the traffic that it can serve`;
   if (hasStageFlag(stage, 'isTrafficReturn')) return inlineText`${shareText}shifting traffic to the updated stable`;
+  if (hasStageFlag(stage, 'isFullLoad')) return inlineText`${shareText}analysing it at full load`;
   if (rollout.committedAt === null) return inlineText`${shareText}preparing to update stable`;
   return inlineText`${shareText}cleaning up`;
 };
@@ -347,7 +350,8 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
 
 /** Describes how far the rollout had come when it was rolled back, such as `at 20% after 3m`. */
 const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string): InlineText => {
-  const weight = rollout.committedAt === null ? (getLatestStepRecord(rollout)?.weight ?? null) : ALL_TRAFFIC;
+  const hadAllTraffic = rollout.committedAt !== null || rollout.hadAllTraffic === true;
+  const weight = hadAllTraffic ? ALL_TRAFFIC : (getLatestStepRecord(rollout)?.weight ?? null);
   if (weight === null || rollout.traffic.firstAt === null)
     return inlineText`after ${durationText}, before it had traffic`;
   const share = isCountingMatchedUserTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;

@@ -165,7 +165,7 @@ export const findUnansweredEvidence = (rollout: Rollout, metric: MetricState): S
     cause: 'unanswered',
     odds: Math.exp(Math.min(MAX_LOG_ODDS, logOdds)),
     failures: due - answered,
-    text: `about ${formatRatio(Number((1 - answered / due).toFixed(2)))} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the others are missing from the service's total`,
+    text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests, and the service's total fell too. About ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`,
     symptom: {
       signal: 'unanswered',
       countName: REQUESTS_KEY,

@@ -315,6 +315,9 @@ export const buildHeldVerdict = (
     odds < rollbackOdds
       ? `${describeWeightHold(metric, context)} while the evidence is inconclusive`
       : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
+  // Possible hangs hold the weight on their own evidence, while the combined score is still low.
+  if (metric.strongestSignal !== null && odds < context.judgement.holdOdds)
+    return { kind: 'held', odds, explanation: `${metric.strongestSignal.text}. ${holdReason}` };
   const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeFailureBurstAllowance(metric)}. ${holdReason}`;
   return { kind: 'held', odds, explanation };
 };

@@ -53,7 +53,7 @@ const describeConfirmedFinding = ({ doubt, reason }: Recheck): string =>
 
 const describeDismissedFinding = ({ outcome, reason }: Recheck): string =>
   outcome === 'continued'
-    ? `${reason.text}. This continued at weight 0, so the likely cause is a client or an outside incident. The rollout went on`
+    ? `${reason.text}. This continued at weight 0, so the likely cause is a client, a change in traffic or an outside incident. The rollout went on`
     : `${reason.text}. The service recovered at weight 0. The weight was restored to see whether the new version was the cause`;
 
 /** Rolls back if the recheck confirmed its finding. Otherwise restores the weight, and starts the step again. */

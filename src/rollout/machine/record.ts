@@ -12,7 +12,7 @@ import {
   type WriteOutcome,
 } from '../../model/rollout.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
-import type { Ms } from '../../util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';
 import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
@@ -266,6 +266,7 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
     stage: { ...rollout.stage, verifiedAt: now },
     traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung, wayBackDoneAt },
     ...markRechecksRestored(rollout, now),
+    ...(rollout.traffic.wanted.canary === ALL_TRAFFIC && { hadAllTraffic: true }),
   };
 };
 

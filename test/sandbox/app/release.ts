@@ -7,7 +7,7 @@ import { isSandboxPodReady } from '../cluster/kubelet.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
 import { type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
 import { createRandomStream } from '../random.ts';
-import type { RunResult } from '../runner/index.ts';
+import type { ActionBundleOptions, RunResult } from '../runner/index.ts';
 import { buildShopObjects } from '../shop.ts';
 import { type App, createApp, type Platform, type PodStatus, TICK_MS } from './app.ts';
 import type { Scenario } from './scenario.ts';
@@ -38,9 +38,11 @@ export interface AppReleaseResult {
   readonly harmed: number;
 }
 
+type RunControls = Pick<ActionBundleOptions, 'onLine' | 'die' | 'cancel'>;
+
 export interface AppSandbox {
   readonly sandbox: Sandbox;
-  release(inputs?: Readonly<Record<string, string>>): Promise<AppReleaseResult>;
+  release(inputs?: Readonly<Record<string, string>>, options?: RunControls): Promise<AppReleaseResult>;
 }
 
 /** Odd seeds are scraped every 15 s, even ones every 30 s. */
@@ -114,12 +116,14 @@ const runQuickStartRelease = async (
   sandbox: Sandbox,
   app: App,
   inputs: Readonly<Record<string, string>>,
+  controls: RunControls = {},
 ): Promise<AppReleaseResult> => {
   const [before, startedAt] = [app.totals(), Date.now()];
   const run = await sandbox.run({
     bundle: join(ROOT, 'dist/index.js'),
     actionFile: join(ROOT, 'action.yml'),
     skipPost: true,
+    ...controls,
     timeoutMs: 3 * 3_600_000,
     inputs: {
       ...{ deployment: 'checkout', namespace: 'shop', route: 'httproute/checkout' },
@@ -193,7 +197,8 @@ export const runWithRealisticApp = <Value>(
   return runWithUserTraffic(scenario, deployed, { seed }, (sandbox, app) =>
     body({
       sandbox,
-      release: (inputs) => runQuickStartRelease(sandbox, app, { image, ...scenario.inputs, ...inputs }),
+      release: (inputs, controls) =>
+        runQuickStartRelease(sandbox, app, { image, ...scenario.inputs, ...inputs }, controls),
     }),
   );
 };

@@ -8,7 +8,7 @@ import {
   type PlanInputs,
 } from '../../../../src/rollout/machine/make-plan.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
-import { buildThreeStepPlan, COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 
 const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
   buildTestSpec({
@@ -77,7 +77,6 @@ describe('a plan that splits traffic by requests', () => {
       [10_000, 10_000, 200],
     ]);
   });
-
 
   test('derives the plan’s timings from the inputs and the scrape interval', () => {
     const { timings } = buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs());
