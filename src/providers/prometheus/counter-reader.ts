@@ -1,7 +1,7 @@
 // Chooses for each metric whether its counters are read raw or as sums, and keeps that choice for the whole job.
 
 import type { BoundQuery } from '../../model/sample.ts';
-import { addSelectorMatchers, type LabelledSeries } from '../../promql/selectors.ts';
+import type { LabelledSeries } from '../../promql/selectors.ts';
 import { type Ms, ok, type Result } from '../../util/units.ts';
 import { buildSumSubquery, fetchSummedCounters, type LocallySummedPods } from './aggregation/fetch-sums.ts';
 import { type AggregationPlan, planAggregation } from './aggregation/plan.ts';
@@ -12,12 +12,26 @@ import {
   type CounterSource,
   fetchCounterSeries,
   getRequestCounterSource,
+  narrowCounterSource,
 } from './counter-source.ts';
 import type { PrometheusQueryResult, QueryProblem, RunQuery } from './response.ts';
+
+/**
+ * How far before the requested time range counters are read, so that each series has a previous point. It equals
+ * Prometheus's default lookback delta.
+ */
+export const COUNTER_LOOKBACK_MS: Ms = 5 * 60_000;
+
+/**
+ * The lookback for histograms, and the shortest range for sums. It is shorter, because each point costs much more. It
+ * is enough, because a poll's range already starts four scrapes in the past.
+ */
+const SHORT_LOOKBACK_MS: Ms = 60_000;
 
 /** Reads the counters of one query. */
 export interface CounterReader {
   readonly isAggregated: boolean;
+  /** Reads the points in the range, and at least the one before it. */
   readonly poll: (source: CounterSource, range: TimeRange) => Promise<PrometheusQueryResult>;
   readonly readHistory: (source: CounterSource, range: TimeRange) => Promise<PrometheusQueryResult>;
 }
@@ -55,7 +69,8 @@ export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: numb
     if (plan === null) return ok(createRawReader(runQuery, query, signal));
     return ok({
       isAggregated: true,
-      poll: (source, range) => {
+      poll: (source, { from, to }) => {
+        const range = { from: Math.min(from - plan.scrapeMs, to - SHORT_LOOKBACK_MS), to };
         const key = JSON.stringify([query.metric, query.arm, source.role]);
         const localPods = localPodsBySource.get(key) ?? new Map();
         localPodsBySource.set(key, localPods);
@@ -77,13 +92,8 @@ const planSupportedAggregation: typeof planAggregation = async (runQuery, query,
   if (!planResult.ok) return planResult.problem.code === 'metric-invalid' ? ok(null) : planResult;
   const plan = planResult.value;
   if (plan === null) return planResult;
-  const source = getRequestCounterSource(query);
-  const pod = `${plan.podLabel}=${JSON.stringify(plan.examples[0]?.[plan.podLabel] ?? '')}`;
-  const subquery = buildSumSubquery(
-    { ...source, selector: addSelectorMatchers(source.selector, [pod]) },
-    plan,
-    plan.poll,
-  );
+  const source = narrowCounterSource(getRequestCounterSource(query), [plan.largestPod]);
+  const subquery = buildSumSubquery(source, plan, plan.poll);
   const trial = await fetchAtScrapeTimes(
     runQuery,
     subquery,
@@ -96,8 +106,8 @@ const planSupportedAggregation: typeof planAggregation = async (runQuery, query,
 
 /** Creates the reader for pre-flight's search for metric names, which needs every label but not every pod. */
 const createLookupReader = (runQuery: RunQuery, signal: AbortSignal): CounterReader => {
-  const poll: CounterReader['poll'] = ({ selector }, { from, to }) =>
-    fetchRepresentativeSeries(runQuery, selector, `${Math.round(to - from)}ms`, to, signal);
+  const poll: CounterReader['poll'] = (source, { from, to }) =>
+    fetchRepresentativeSeries(runQuery, source, `${Math.round(to - from) + COUNTER_LOOKBACK_MS}ms`, to, signal);
   return { isAggregated: false, poll, readHistory: poll };
 };
 
@@ -108,7 +118,10 @@ const MAX_HISTORY_POINTS = 500_000;
 
 const createRawReader = (runQuery: RunQuery, query: CounterOrLatencyQuery, signal: AbortSignal): CounterReader => ({
   isAggregated: false,
-  poll: (source, range) => fetchCounterSeries(runQuery, query, source, range, signal),
+  poll: (source, { from, to }) => {
+    const lookback = query.kind === 'counted' && source.extract === undefined ? COUNTER_LOOKBACK_MS : SHORT_LOOKBACK_MS;
+    return fetchCounterSeries(runQuery, query, source, { from: from - lookback, to }, signal);
+  },
   // If one chunk fails, the whole read fails, because the gap would look like a period without traffic.
   readHistory: async (source, { from, to }) => {
     const allSeries: LabelledSeries[] = [];

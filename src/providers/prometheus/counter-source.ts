@@ -1,7 +1,7 @@
 // Names the counters that a query reads, and fetches them without aggregation.
 
 import type { BoundQuery } from '../../model/sample.ts';
-import { buildRangeQuery, toHistogramSumSelector } from '../../promql/selectors.ts';
+import { addSelectorMatchers, buildRangeQuery, toHistogramSumSelector } from '../../promql/selectors.ts';
 import { type Ms, ok } from '../../util/units.ts';
 import {
   fetchAtScrapeTimes,
@@ -35,8 +35,17 @@ export const getSumCounterSource = ({ histogram, form }: BoundQuery & { kind: 'l
   return selector === null ? null : { role: 'sums', selector };
 };
 
+export const narrowCounterSource = (source: CounterSource, matchers: readonly string[]): CounterSource => ({
+  ...source,
+  selector: addSelectorMatchers(source.selector, matchers),
+});
+
+/** Selects one series of each classic histogram, or all series of any other source. */
+export const selectTotalSeries = ({ role, selector }: CounterSource): string =>
+  addSelectorMatchers(selector, role === 'buckets' ? ['le="+Inf"'] : []);
+
 /** A native histogram is selected plainly, because Prometheus 2.42 returns no histogram from `last_over_time`. */
-export const selectCountersInStep = ({ selector, extract }: Omit<CounterSource, 'role'>, stepMs: Ms): string =>
+export const selectCountersInStep = ({ selector, extract }: CounterSource, stepMs: Ms): string =>
   extract === undefined ? selectSampleInStep(selector, stepMs) : `${extract}(${selector})`;
 
 /** Native histograms are read in steps of this length. If scrapes are more frequent, only some of them are read. */

@@ -3,7 +3,7 @@ import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import type { TimeRange } from './aggregation/subquery.ts';
-import type { CounterReader } from './counter-reader.ts';
+import { COUNTER_LOOKBACK_MS, type CounterReader } from './counter-reader.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,
@@ -13,18 +13,6 @@ import {
 import type { PrometheusQueryResult, RunQuery } from './response.ts';
 import { sampleExpressionCounters, sampleFullAndShortenedRange } from './sample-expression.ts';
 import { parseBucketUpperBound, toCounterSeries, toHistogramBucketSeries } from './series.ts';
-
-/**
- * How far before the requested time range counters are read, so that each series has a previous point. It equals
- * Prometheus's default lookback delta.
- */
-export const COUNTER_LOOKBACK_MS = 5 * 60_000;
-
-/**
- * How far before the requested time range histograms and a large service's counters are read. This is shorter, because
- * they have many more series. It is enough, because the range already starts four scrapes in the past.
- */
-const HISTOGRAM_LOOKBACK_MS = 60_000;
 
 /** Fetches the points of one set of a query's counters. */
 type FetchPoints = (source: CounterSource) => Promise<PrometheusQueryResult>;
@@ -46,8 +34,7 @@ export const sampleCounterQuery = async (
   query: CounterOrLatencyQuery,
   { from, to }: TimeRange,
 ): Promise<Sample> => {
-  const lookback = query.kind === 'latency' || isAggregated ? HISTOGRAM_LOOKBACK_MS : COUNTER_LOOKBACK_MS;
-  const fetchPoints: FetchPoints = (source) => poll(source, { from: Math.min(from, to) - lookback, to });
+  const fetchPoints: FetchPoints = (source) => poll(source, { from: Math.min(from, to), to });
   const counts = sampleCountersOrHistogram(query, fetchPoints, to - COUNTER_LOOKBACK_MS);
   const sample = await (query.kind === 'latency' ? addHistogramSums(query, fetchPoints, counts) : counts);
   return isAggregated ? { ...sample, isAggregated } : sample;

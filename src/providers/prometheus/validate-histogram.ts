@@ -28,7 +28,13 @@ export const checkLatencyQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   if (query.form !== undefined) return checkCountAndSum(runQuery, query, signal);
-  const response = await fetchRepresentativeSeries(runQuery, query.histogram, PREFLIGHT_QUERY_RANGE, null, signal);
+  const response = await fetchRepresentativeSeries(
+    runQuery,
+    getRequestCounterSource(query),
+    PREFLIGHT_QUERY_RANGE,
+    null,
+    signal,
+  );
   if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
   const { series } = response.value;
   if (series.length > 0) return { findings: checkHistogramBounds(query, series), rawSeries: series };

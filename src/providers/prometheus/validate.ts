@@ -11,6 +11,7 @@ import {
 import { checkRecordedRatesUsedAsCounters } from '../../rules/metrics/gauges.ts';
 import { checkThresholdAboveLastBucket } from '../../rules/metrics/last-bucket.ts';
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
+import { getRequestCounterSource } from './counter-source.ts';
 import {
   buildQueryErrorFinding,
   buildQueryNoDataFinding,
@@ -98,8 +99,14 @@ const checkRequestsAndFailuresQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   const [requests, failures] = await Promise.all([
-    fetchRepresentativeSeries(runQuery, query.requests, PREFLIGHT_QUERY_RANGE, null, signal),
-    fetchRepresentativeSeries(runQuery, query.failures, PREFLIGHT_QUERY_RANGE, null, signal),
+    fetchRepresentativeSeries(runQuery, getRequestCounterSource(query), PREFLIGHT_QUERY_RANGE, null, signal),
+    fetchRepresentativeSeries(
+      runQuery,
+      { role: 'failures', selector: query.failures },
+      PREFLIGHT_QUERY_RANGE,
+      null,
+      signal,
+    ),
   ]);
   if (!requests.ok || !failures.ok) {
     const failedResponses = [requests, failures].filter((response) => !response.ok);

@@ -1,17 +1,19 @@
 // Fetches a large service's counters as sums for each scrape target, with the timestamps of its scrapes.
 
 import { OTHER_ROUTES } from '../../../analysis/counting/routes.ts';
-import { addSelectorMatchers, type LabelledSeries } from '../../../promql/selectors.ts';
+import type { LabelledSeries } from '../../../promql/selectors.ts';
 import { ok } from '../../../util/units.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,
   fetchCounterSeries,
+  narrowCounterSource,
   selectCountersInStep,
+  selectTotalSeries,
 } from '../counter-source.ts';
 import type { PrometheusQueryResult, RunQuery } from '../response.ts';
 import { type LastSamplesByTarget, sumSeriesLocally } from './local-sums.ts';
-import { type AggregationPlan, estimateSumCount, type SeriesGrouping, selectTotalSeries } from './plan.ts';
+import type { AggregationPlan, SeriesGrouping } from './plan.ts';
 import {
   buildLabelValuesKey,
   fetchAtScrapeTimes,
@@ -34,22 +36,20 @@ export interface SumRequest {
   readonly localPods: LocallySummedPods;
 }
 
-/** A step is shorter than the scrape interval, so that a scrape that comes early does not hide the one before it. */
-const STEP_SHARE_OF_SCRAPE_INTERVAL = 0.8;
-
 export const fetchSummedCounters = async (
   runQuery: RunQuery,
   request: SumRequest,
   signal: AbortSignal,
 ): Promise<PrometheusQueryResult> => {
   const { query, source, plan, grouping, range, localPods } = request;
-  const narrowSource = (matchers: readonly string[]): CounterSource => ({
-    ...source,
-    selector: addSelectorMatchers(source.selector, matchers),
-  });
   const responses = await Promise.all(
     listShardMatchers(request).map((matchers) =>
-      fetchAtScrapeTimes(runQuery, buildSumSubquery(narrowSource(matchers), plan, grouping), range, signal),
+      fetchAtScrapeTimes(
+        runQuery,
+        buildSumSubquery(narrowCounterSource(source, matchers), plan, grouping),
+        range,
+        signal,
+      ),
     ),
   );
   const shards: (readonly LabelledSeries[])[] = [];
@@ -66,7 +66,7 @@ export const fetchSummedCounters = async (
         return ok({ type: 'matrix', series: series.filter(isExpressionResult) });
       const memory = localPods.get(pod) ?? new Map();
       localPods.set(pod, memory);
-      const podSource = narrowSource([`${plan.podLabel}=${JSON.stringify(pod)}`]);
+      const podSource = narrowCounterSource(source, [`${plan.podLabel}=${JSON.stringify(pod)}`]);
       const raw = await fetchCounterSeries(runQuery, query, podSource, range, signal);
       if (!raw.ok) return raw;
       return ok({ type: 'matrix', series: sumSeriesLocally(raw.value.series, grouping, plan.targetLabels, memory) });
@@ -78,15 +78,11 @@ export const fetchSummedCounters = async (
 
 export const buildSumSubquery = (
   source: CounterSource,
-  { scrapeMs, targetLabels }: AggregationPlan,
-  { labels, partitions }: SeriesGrouping,
+  { targetLabels }: AggregationPlan,
+  { labels, partitions, stepMs }: SeriesGrouping,
 ): ScrapeSubquery => {
-  const stepMs = Math.ceil(STEP_SHARE_OF_SCRAPE_INTERVAL * scrapeMs);
   const expressions = partitions.map(({ matchers, mergedLabel }) => {
-    const counters = selectCountersInStep(
-      { ...source, selector: addSelectorMatchers(source.selector, matchers) },
-      stepMs,
-    );
+    const counters = selectCountersInStep(narrowCounterSource(source, matchers), stepMs);
     const sum = `sum by (${labels.filter((label) => label !== mergedLabel).join(', ')}) (${counters})`;
     return mergedLabel === null ? sum : withConstantLabel(sum, mergedLabel, OTHER_ROUTES);
   });
@@ -118,29 +114,35 @@ const dropIncompleteLastScrapes = (
   });
 };
 
-/** The most that one request should return and read, to stay well within the size limit and the timeout. */
-const MAX_SHARD_BYTES = 6 * 1024 * 1024;
-const MAX_SHARD_SAMPLES = 1_000_000;
+/**
+ * A request may return this many bytes for each series that could be read raw, which is 10 MB by default. The estimate
+ * assumes that no series are merged, so it also bounds Prometheus's work.
+ */
+const MAX_SHARD_BYTES_PER_RAW_SERIES = 2_000;
 /** The approximate JSON sizes of a sum's labels and of one point. */
 const LABEL_BYTES = 200;
 const POINT_BYTES = 25;
 /** The characters that end a generated pod name (k8s.io/apimachinery, pkg/util/rand/rand.go). */
 const POD_NAME_ENDINGS = [...'bcdfghjklmnpqrstvwxz2456789'];
 
-/** Splits a large read by the last character of the pod's name, which also works for pods that do not exist yet. */
+/**
+ * Splits a large read by the last character of the pod's name, which also works for pods that do not exist yet. The
+ * port in `instance` is skipped, because all pods have the same one.
+ */
 const listShardMatchers = ({ source, plan, grouping, range }: SumRequest): readonly (readonly string[])[] => {
-  const scrapes = (range.to - range.from) / plan.scrapeMs;
-  // A histogram has one `_sum` series for about a dozen buckets.
-  const share = source.role === 'sums' && plan.examples.some((labels) => 'le' in labels) ? 0.1 : 1;
-  const bytes = share * estimateSumCount(plan, grouping) * (LABEL_BYTES + POINT_BYTES * scrapes);
-  const neededShards = Math.max(bytes / MAX_SHARD_BYTES, (share * plan.series * scrapes) / MAX_SHARD_SAMPLES);
-  const count = Math.min(POD_NAME_ENDINGS.length, Math.ceil(neededShards));
+  const series = source.role === 'buckets' ? plan.series : plan.totalSeries;
+  const bytes = series * (LABEL_BYTES + (POINT_BYTES * (range.to - range.from)) / grouping.stepMs);
+  const count = Math.min(
+    POD_NAME_ENDINGS.length,
+    Math.ceil(bytes / (plan.maxRawSeries * MAX_SHARD_BYTES_PER_RAW_SERIES)),
+  );
   if (count <= 1) return [[]];
   const endings = Array.from({ length: count - 1 }, (_, shard) =>
     POD_NAME_ENDINGS.filter((_ending, index) => index % count === shard).join(''),
   );
+  const toPattern = (characters: string): string => `"[^:]*[${characters}](:.*)?"`;
   return [
-    ...endings.map((characters) => [`${plan.podLabel}=~".*[${characters}]"`]),
-    [`${plan.podLabel}!~".*[${endings.join('')}]"`],
+    ...endings.map((characters) => [`${plan.podLabel}=~${toPattern(characters)}`]),
+    [`${plan.podLabel}!~${toPattern(endings.join(''))}`],
   ];
 };

@@ -16,11 +16,13 @@ import {
   type CounterSource,
   fetchCounterSeries,
   getRequestCounterSource,
+  narrowCounterSource,
+  selectTotalSeries,
 } from '../counter-source.ts';
 import type { QueryProblem, RunQuery } from '../response.ts';
 import { estimateScrapeInterval } from '../scrape-interval.ts';
-import { measureSelector } from './size.ts';
-import { buildLabelValuesKey, listScrapeTargetLabels } from './subquery.ts';
+import { measureLargeSource, type SourceSize } from './size.ts';
+import { listScrapeTargetLabels } from './subquery.ts';
 
 /** The series that are summed in the same way. Every series is in exactly one partition. */
 export interface SeriesPartition {
@@ -33,31 +35,35 @@ export interface SeriesGrouping {
   /** The labels that the sums keep. */
   readonly labels: readonly string[];
   readonly partitions: readonly SeriesPartition[];
+  /** The last scrape in each step of this length is read. */
+  readonly stepMs: Ms;
 }
 
-export interface AggregationPlan {
+export interface AggregationPlan extends SourceSize {
   readonly poll: SeriesGrouping;
   readonly history: SeriesGrouping;
   readonly targetLabels: readonly string[];
-  readonly podLabel: string;
   readonly scrapeMs: Ms;
-  /** The number of raw series, and the labels of one pod's series. They predict the cost of a query. */
-  readonly series: number;
-  readonly examples: readonly LabelledSeries['labels'][];
+  readonly maxRawSeries: number;
 }
 
 /** A histogram's history only calibrates the bounds, so it needs just enough routes to show which label holds them. */
 const MAX_LATENCY_HISTORY_ROUTES = 3;
+/** A poll's step is shorter than the scrape interval, so that a scrape that comes early does not hide the one before. */
+const STEP_SHARE_OF_SCRAPE_INTERVAL = 0.8;
+/** Prometheus's work grows with the number of steps, and the calibration needs only one scrape a minute. */
+const HISTORY_STEP_MS: Ms = 60_000;
 /** Matches at least the routes of `isProbeRoute`, which the analysis can exclude only if they keep their names. */
 const PROBE_ROUTES_PATTERN = '.*/_*([hH]ealth|[lL]ive|[rR]ead[yi]|metrics).*|/actuator.*';
+/**
+ * The routes appear twice in a query's URL, and a proxy such as nginx rejects a request line above 8 KiB by default:
+ * https://nginx.org/en/docs/http/ngx_http_core_module.html#large_client_header_buffers
+ */
+const MAX_ROUTE_PATTERN_BYTES = 1_800;
 const HTTP_ERRORS_PATTERN = '[45]..';
 const EXAMPLE_RANGE_MS: Ms = 5 * 60_000;
 /** The scrape interval that is assumed if the example pod was scraped only once. A low guess only costs CPU. */
 const ASSUMED_SCRAPE_MS: Ms = 5_000;
-
-/** Selects one series of each histogram, or all series of any other source. */
-export const selectTotalSeries = ({ role, selector }: CounterSource): string =>
-  addSelectorMatchers(selector, role === 'buckets' ? ['le="+Inf"'] : []);
 
 /** Plans the sums for a metric with more than `maxRawSeries` series. Returns null if the metric is read raw. */
 export const planAggregation = async (
@@ -67,12 +73,11 @@ export const planAggregation = async (
   signal: AbortSignal,
 ): Promise<Result<AggregationPlan | null, QueryProblem>> => {
   const source = getRequestCounterSource(query);
-  const size = await measureSelector(runQuery, source.selector, at, signal);
+  const size = await measureLargeSource(runQuery, source, { at, maxRawSeries }, signal);
   if (!size.ok) return size;
-  if (size.value === null || size.value.series <= maxRawSeries) return ok(null);
-  const { series, podLabel, largestPod } = size.value;
-  const totals = selectTotalSeries(source);
-  const exampleSource = { ...source, selector: addSelectorMatchers(totals, [largestPod]) };
+  if (size.value === null) return ok(null);
+  const totals = { ...source, selector: selectTotalSeries(source) };
+  const exampleSource = narrowCounterSource(totals, [size.value.largestPod]);
   const example = await fetchCounterSeries(
     runQuery,
     query,
@@ -88,15 +93,17 @@ export const planAggregation = async (
   // Only a preset's metrics are analysed by route.
   const routeLabels =
     query.probePaths === undefined ? [] : detectRouteLabels(examples.map((labels) => new Map(Object.entries(labels))));
-  const routes = await listBusiestRoutes(runQuery, { ...source, selector: totals }, routeLabels, at, signal);
+  const routes = await listBusiestRoutes(runQuery, totals, routeLabels, at, signal);
   if (!routes.ok) return routes;
   const targetLabels = listScrapeTargetLabels(query.replicaLabels);
   const statusLabels = exampleLabels.map(([name]) => name).filter(isStatusLabel);
   const labels = [...new Set([...targetLabels, ...statusLabels, ...listFailureLabels(query), ...routeLabels, 'le'])];
   const isLatency = query.kind === 'latency';
   const httpStatusLabel = exampleLabels.find(([name, value]) => isStatusLabel(name) && isStatusCodeOrClass(value))?.[0];
-  const buildGrouping = (routeCount: number): SeriesGrouping => ({
+  const scrapeMs = estimateScrapeInterval(example.value.series) ?? ASSUMED_SCRAPE_MS;
+  const buildGrouping = (routeCount: number, minStepMs: Ms): SeriesGrouping => ({
     labels,
+    stepMs: Math.max(minStepMs, Math.ceil(STEP_SHARE_OF_SCRAPE_INTERVAL * scrapeMs)),
     partitions: partitionByRoute(
       routeLabels.at(-1),
       routes.value.slice(0, routeCount),
@@ -105,13 +112,12 @@ export const planAggregation = async (
     ),
   });
   return ok({
-    poll: buildGrouping(MAX_NAMED_ROUTES),
-    history: buildGrouping(isLatency ? MAX_LATENCY_HISTORY_ROUTES : MAX_NAMED_ROUTES),
+    ...size.value,
+    poll: buildGrouping(MAX_NAMED_ROUTES, 0),
+    history: buildGrouping(isLatency ? MAX_LATENCY_HISTORY_ROUTES : MAX_NAMED_ROUTES, HISTORY_STEP_MS),
     targetLabels,
-    podLabel,
-    scrapeMs: estimateScrapeInterval(example.value.series) ?? ASSUMED_SCRAPE_MS,
-    series,
-    examples,
+    scrapeMs,
+    maxRawSeries,
   });
 };
 
@@ -142,7 +148,14 @@ const listBusiestRoutes = async (
     .filter(({ labels }) => !isProbeRoute(readRouteFromLabels(new Map(Object.entries(labels)), routeLabels)))
     .sort((a, b) => (b.points[0]?.[1] ?? 0) - (a.points[0]?.[1] ?? 0))
     .map(({ labels }) => labels[label] ?? '');
-  return ok(routes.filter((route) => route !== OTHER_ROUTES && route.length <= MAX_ROUTE_LENGTH));
+  const namedRoutes: string[] = [];
+  let bytes = 0;
+  for (const route of new Set(routes)) {
+    if (route === OTHER_ROUTES || route.length > MAX_ROUTE_LENGTH) continue;
+    bytes += encodeURIComponent(JSON.stringify(escapeRegex(route))).length;
+    if (bytes <= MAX_ROUTE_PATTERN_BYTES) namedRoutes.push(route);
+  }
+  return ok(namedRoutes);
 };
 
 const escapeRegex = (text: string): string => text.replaceAll(/[\\.+*?()|[\]{}^$]/g, '\\$&');
@@ -161,14 +174,14 @@ const partitionByRoute = (
   const split = (namedRoutes: readonly string[], matchers: readonly string[]): readonly SeriesPartition[] => {
     const pattern = JSON.stringify([PROBE_ROUTES_PATTERN, ...namedRoutes.map(escapeRegex)].join('|'));
     return [
-      { matchers: [...matchers, `${routeLabel}=~${pattern}`], mergedLabel: null },
       { matchers: [...matchers, `${routeLabel}!~${pattern}`], mergedLabel: routeLabel },
+      { matchers: [...matchers, `${routeLabel}=~${pattern}`], mergedLabel: null },
     ];
   };
   if (statusLabel === undefined) return split([...probePaths, ...routes], []);
   return [
-    ...split([...probePaths, ...routes], [`${statusLabel}!~"${HTTP_ERRORS_PATTERN}"`]),
     ...split(probePaths, [`${statusLabel}=~"${HTTP_ERRORS_PATTERN}"`]),
+    ...split([...probePaths, ...routes], [`${statusLabel}!~"${HTTP_ERRORS_PATTERN}"`]),
   ];
 };
 
@@ -188,11 +201,4 @@ export const createSumLabelMapper = ({
     const sumLabels = Object.fromEntries(entries.filter(([name]) => names.includes(name)));
     return partition?.mergedLabel == null ? sumLabels : { ...sumLabels, [partition.mergedLabel]: OTHER_ROUTES };
   };
-};
-
-/** Estimates the number of sums, by assuming that all pods have series like the example pod's. */
-export const estimateSumCount = ({ series, examples }: AggregationPlan, grouping: SeriesGrouping): number => {
-  const toSumLabels = createSumLabelMapper(grouping);
-  const sums = new Set(examples.map((labels) => buildLabelValuesKey(toSumLabels(labels), grouping.labels)));
-  return (series * sums.size) / examples.length;
 };

@@ -8,7 +8,6 @@
 import type { LabelledSeries } from '../../../promql/selectors.ts';
 import { type Ms, ok, type Result } from '../../../util/units.ts';
 import type { QueryProblem, RunQuery } from '../response.ts';
-import { POD_LABELS } from './size.ts';
 
 type Labels = LabelledSeries['labels'];
 
@@ -18,7 +17,7 @@ export interface TimeRange {
 }
 
 export interface ScrapeSubquery {
-  /** The expressions to read. No two of them may return the same labels. */
+  /** The expressions to read, with the largest last, because each `or` copies its left side. Their labels must differ. */
   readonly expressions: readonly string[];
   /** A selector with a series in every scrape that the expressions read. */
   readonly selector: string;
@@ -31,6 +30,12 @@ export interface SubqueryResult {
   /** For each scrape target, the number of the selector's series in each scrape. */
   readonly sizes: readonly LabelledSeries[];
 }
+
+/**
+ * The labels that can name the pod of a series, best first. A collector puts its own name in `pod`, and the app's in
+ * one of the earlier labels.
+ */
+export const POD_LABELS = ['k8s_pod_name', 'kubernetes_pod_name', 'exported_pod', 'pod_name', 'pod', 'instance'];
 
 /** Lists the labels that tell scrape targets apart. One pod may be scraped through two Services, or by two replicas. */
 export const listScrapeTargetLabels = (replicaLabels: readonly string[]): readonly string[] => [

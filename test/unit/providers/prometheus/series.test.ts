@@ -5,7 +5,7 @@ import { createPrometheusProvider } from '../../../../src/providers/prometheus/i
 import { formatMatrixResponse, formatVectorResponse } from './server.ts';
 
 const SIZE_QUERY =
-  'count by (k8s_pod_name, kubernetes_pod_name, exported_pod, pod_name, pod, instance) (d_bucket{a="b"})';
+  'count by (k8s_pod_name, kubernetes_pod_name, exported_pod, pod_name, pod, instance) (d_bucket{le="+Inf", a="b"})';
 
 const { signal } = new AbortController();
 const commonQueryFields = {
