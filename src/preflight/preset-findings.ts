@@ -3,6 +3,7 @@ import { createFinding, type Finding } from '../findings/finding.ts';
 import { toSentence } from '../findings/sentence.ts';
 import type { LatencySpec, MetricSpec, PresetSpec } from '../model/spec.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
+import { unwrapNativeHistogramCount } from '../promql/selectors.ts';
 
 export interface ResolvedPresets {
   /**
@@ -54,7 +55,8 @@ export type PresetMiss =
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };
 
-export const getSelectorMetricName = (selector: string): string => selector.slice(0, selector.indexOf('{'));
+export const getSelectorMetricName = (selector: string): string =>
+  unwrapNativeHistogramCount(selector).replace(/\{.*/s, '');
 
 export type PresetSummary = Pick<Preset, 'name' | 'advice'>;
 

@@ -2,7 +2,8 @@
 
 import type { Target } from '../model/plan.ts';
 import type { CountedSpec, LatencySpec, PresetSpec } from '../model/spec.ts';
-import type { PresetVariant } from '../ports/preset.ts';
+import type { Preset, PresetVariant } from '../ports/preset.ts';
+import { toNativeHistogramCount } from '../promql/selectors.ts';
 import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';
 
 /**
@@ -54,6 +55,19 @@ export const buildErrorRateMetric = (
     ...buildVersionSelectors(stable),
     ...canaryOverride,
   };
+};
+
+/** Returns an app's preset with the variants that read a histogram's `_count`, changed to read a native histogram. */
+export const withNativeHistogramCounts = (preset: Preset): Preset => {
+  const toNativeCount = (selector: string): string => toNativeHistogramCount(selector.replace('_count{', '{'));
+  const variants = preset.variants
+    .filter(({ requests }) => requests.includes('_count{'))
+    .map((variant) => ({
+      ...variant,
+      requests: toNativeCount(variant.requests),
+      failures: toNativeCount(variant.failures),
+    }));
+  return { ...preset, variants };
 };
 
 /** The suffix that replaces `_bucket` in a metric's name, for each form without classic buckets. */

@@ -24,7 +24,7 @@ import {
   rejectAutoPreset,
   rejectUnusablePreset,
 } from './preset-findings.ts';
-import { buildErrorRateMetric, buildLatencyMetric } from './preset-metrics.ts';
+import { buildErrorRateMetric, buildLatencyMetric, withNativeHistogramCounts } from './preset-metrics.ts';
 import { listAlternativePodLabels, withAlternativePodLabels } from './preset-pod-labels.ts';
 
 /**
@@ -99,10 +99,32 @@ const resolvePreset = async (
     );
     if (alternativeResult.ok) return alternativeResult.value;
   }
+  const appResolution = isAuto ? await resolveAutoPresetFromAppCounters(spec, target, probe, browse) : null;
+  if (appResolution !== null && appResolution.metrics.length > 0) return appResolution;
+  const nativeResolution = await resolvePresetFromNativeHistogram(spec, candidates, target, probe);
   const misses = standardResult.problem;
-  if (!isAuto) return rejectUnusablePreset(spec, presets, misses[0] ?? null);
-  const appResolution = await resolveAutoPresetFromAppCounters(spec, target, probe, browse);
-  return appResolution ?? rejectAutoPreset(spec, misses);
+  return (
+    nativeResolution ??
+    appResolution ??
+    (isAuto ? rejectAutoPreset(spec, misses) : rejectUnusablePreset(spec, presets, misses[0] ?? null))
+  );
+};
+
+/** Resolves a preset for an app whose only request metric is a native histogram. Returns null if it has none. */
+const resolvePresetFromNativeHistogram = async (
+  spec: PresetSpec,
+  candidates: readonly Preset[],
+  target: Target,
+  probe: MetricProbe,
+): Promise<PresetResolution | null> => {
+  // Pod scrapers, and servers without native histograms, reject `histogram_count` as an invalid query.
+  const probeIfSupported: MetricProbe = async (metric) => {
+    const probeResult = await probe(metric);
+    return !probeResult.ok && probeResult.problem.rule === 'query-rejected' ? ok(false) : probeResult;
+  };
+  const nativePresets = candidates.filter(({ kind }) => kind === 'application').map(withNativeHistogramCounts);
+  const result = await resolveFirstPresetWithData(spec, nativePresets, target, probeIfSupported, async () => []);
+  return result.ok ? result.value : null;
 };
 
 /**

@@ -136,6 +136,13 @@ export const toHistogramSumSelector = (histogram: string): string | null => {
   return selector.text.replace(metric, () => metric.replace(/_[a-z]+$/, '_sum'));
 };
 
+/** Builds a preset's `requests` or `failures` for a native histogram, which has no `_count` series. */
+export const toNativeHistogramCount = (selector: string): string => `histogram_count(${selector})`;
+
+/** Returns the selector inside `histogram_count(…)`. Any other text is returned as it is. */
+export const unwrapNativeHistogramCount = (text: string): string =>
+  /^histogram_count\((.*)\)$/s.exec(text)?.[1] ?? text;
+
 /** Lists the argument of each `scalar(…)` call in a query. */
 export const listScalarArguments = (query: string): readonly string[] =>
   listSyntaxNodes(parseSyntaxTree(query))

@@ -54,7 +54,7 @@ export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: numb
   const planByMetric = new Map<string, Promise<PlanResult>>();
   const localPodsBySource = new Map<string, LocallySummedPods>();
   return async (query, batch, at, signal) => {
-    if (query.kind === 'counted' && query.named === true) return ok(createLookupReader(runQuery, signal));
+    if (query.kind === 'counted' && query.named === true) return ok(createLookupReader(runQuery, query, signal));
     const stable = batch.find(({ metric, arm }) => metric === query.metric && arm === 'stable');
     const plannedQuery = stable === undefined || stable.kind === 'measured' ? query : stable;
     const pendingPlan =
@@ -105,9 +105,9 @@ const planSupportedAggregation: typeof planAggregation = async (runQuery, query,
 };
 
 /** Creates the reader for pre-flight's search for metric names, which needs every label but not every pod. */
-const createLookupReader = (runQuery: RunQuery, signal: AbortSignal): CounterReader => {
-  const poll: CounterReader['poll'] = (source, { from, to }) =>
-    fetchRepresentativeSeries(runQuery, source, `${Math.round(to - from) + COUNTER_LOOKBACK_MS}ms`, to, signal);
+const createLookupReader = (runQuery: RunQuery, query: CounterOrLatencyQuery, signal: AbortSignal): CounterReader => {
+  const poll: CounterReader['poll'] = (source, { to }) =>
+    fetchRepresentativeSeries(runQuery, query, source, to, signal);
   return { isAggregated: false, poll, readHistory: poll };
 };
 

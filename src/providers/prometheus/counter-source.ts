@@ -1,7 +1,12 @@
 // Names the counters that a query reads, and fetches them without aggregation.
 
 import type { BoundQuery } from '../../model/sample.ts';
-import { addSelectorMatchers, buildRangeQuery, toHistogramSumSelector } from '../../promql/selectors.ts';
+import {
+  addSelectorMatchers,
+  buildRangeQuery,
+  toHistogramSumSelector,
+  unwrapNativeHistogramCount,
+} from '../../promql/selectors.ts';
 import { type Ms, ok } from '../../util/units.ts';
 import {
   fetchAtScrapeTimes,
@@ -21,8 +26,17 @@ export interface CounterSource {
   readonly extract?: 'histogram_count' | 'histogram_sum';
 }
 
+/** Returns the source of a metric's `requests` or `failures`. */
+export const getCountedSource = (
+  query: BoundQuery & { kind: 'counted' },
+  role: 'requests' | 'failures',
+): CounterSource => {
+  const selector = unwrapNativeHistogramCount(query[role]);
+  return selector === query[role] ? { role, selector } : { role, selector, extract: 'histogram_count' };
+};
+
 export const getRequestCounterSource = (query: CounterOrLatencyQuery): CounterSource => {
-  if (query.kind === 'counted') return { role: 'requests', selector: query.requests };
+  if (query.kind === 'counted') return getCountedSource(query, 'requests');
   const selector = query.histogram;
   if (query.form === 'native') return { role: 'requests', selector, extract: 'histogram_count' };
   return { role: query.form === 'summary' ? 'requests' : 'buckets', selector };
@@ -57,7 +71,7 @@ const NATIVE_STEP_MS: Ms = 4_000;
  */
 export const fetchCounterSeries = async (
   runQuery: RunQuery,
-  { replicaLabels }: CounterOrLatencyQuery,
+  { replicaLabels }: Pick<BoundQuery, 'replicaLabels'>,
   source: CounterSource,
   range: TimeRange,
   signal: AbortSignal,

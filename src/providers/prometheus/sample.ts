@@ -7,6 +7,7 @@ import { COUNTER_LOOKBACK_MS, type CounterReader } from './counter-reader.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,
+  getCountedSource,
   getRequestCounterSource,
   getSumCounterSource,
 } from './counter-source.ts';
@@ -87,7 +88,7 @@ const sampleRequestsAndFailures = async (
   const { metric, arm, replicaLabels } = query;
   const [requests, failures] = await Promise.all([
     fetchPoints(getRequestCounterSource(query)),
-    fetchPoints({ role: 'failures', selector: query.failures }),
+    fetchPoints(getCountedSource(query, 'failures')),
   ]);
   if (!requests.ok) return createErrorSample(query, requests.problem);
   if (!failures.ok) return createErrorSample(query, failures.problem);

@@ -9,12 +9,7 @@ import { formatMetricFindingLocation } from '../../rules/metrics/message-format.
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import { getRequestCounterSource, getSumCounterSource } from './counter-source.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';
-import {
-  buildCheckResultForFailedQuery,
-  buildQueryNoDataFinding,
-  explainEmptySelector,
-  PREFLIGHT_QUERY_RANGE,
-} from './findings.ts';
+import { buildCheckResultForFailedQuery, buildQueryNoDataFinding, explainEmptySelector } from './findings.ts';
 import type { RunQuery } from './response.ts';
 import { NO_BOUNDS_MESSAGE } from './sample.ts';
 import { parseBucketUpperBound, toHistogramBucketSeries } from './series.ts';
@@ -28,13 +23,7 @@ export const checkLatencyQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   if (query.form !== undefined) return checkCountAndSum(runQuery, query, signal);
-  const response = await fetchRepresentativeSeries(
-    runQuery,
-    getRequestCounterSource(query),
-    PREFLIGHT_QUERY_RANGE,
-    null,
-    signal,
-  );
+  const response = await fetchRepresentativeSeries(runQuery, query, getRequestCounterSource(query), null, signal);
   if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
   const { series } = response.value;
   if (series.length > 0) return { findings: checkHistogramBounds(query, series), rawSeries: series };

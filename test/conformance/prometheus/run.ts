@@ -8,9 +8,14 @@ import { spawn } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { BoundQuery } from '../../../src/model/sample.ts';
+import type { BoundQuery, Series } from '../../../src/model/sample.ts';
+import type { MetricSpec } from '../../../src/model/spec.ts';
+import { type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
+import { httpPreset } from '../../../src/providers/presets/http.ts';
 import { createPrometheusProvider } from '../../../src/providers/prometheus/index.ts';
 import { createHttpClient } from '../../../src/system/http/http.ts';
+import { ok, problem } from '../../../src/util/units.ts';
+import { buildThreeStepPlan } from '../../unit/rollout/plan.ts';
 import { findFreeAddress, startRealPrometheus, waitUntil, writeSeries } from './server.ts';
 import {
   assertEqualHistory,
@@ -30,10 +35,10 @@ process.once('exit', () => app.kill());
 const program = process.argv[2] ?? 'prometheus';
 const prometheus = await startRealPrometheus(program, {
   global: { scrape_interval: '1s', ...(program.endsWith('3') && { scrape_native_histograms: true }) },
-  scrape_configs: ['classic', 'native', 'both', 'summary'].map((job) => ({
+  scrape_configs: ['classic', 'native', 'both', 'summary', 'only-native'].map((job) => ({
     job_name: job,
     metrics_path: `/${job}`,
-    static_configs: [{ targets: [appAddress], labels: { pod: 'web-1' } }],
+    static_configs: [{ targets: [appAddress], labels: { namespace: job, pod: 'web-1' } }],
   })),
 });
 after(async () => {
@@ -89,4 +94,52 @@ test("reads the count and the sum of client_golang's summaries and native histog
       (await createProvider(0).check([query], signal)).findings.map(({ rule }) => rule),
       ['query-no-data'],
     );
+});
+
+test('a preset counts requests and failures from a native histogram, if the app has no counter', async () => {
+  const provider = createProvider(5_000);
+  const bind = (text: string): string => text.replace('{{namespace}}', 'only-native').replace('{{pods}}', 'web-.+');
+  const toQuery = (metric: MetricSpec): BoundQuery => {
+    const fields = { ...QUERY_FIELDS, metric: metric.name };
+    if (metric.kind === 'counted')
+      return { ...fields, kind: 'counted', requests: bind(metric.requests), failures: bind(metric.failures) };
+    assert.ok(metric.kind === 'latency');
+    return { ...fields, kind: 'latency', histogram: bind(metric.histogram), form: metric.form };
+  };
+  const probe: MetricProbe = async (metric) => {
+    const error = (await provider.check([toQuery(metric)], signal)).findings.find(
+      ({ severity }) => severity === 'error',
+    );
+    return error === undefined ? ok(true) : problem(error);
+  };
+  const limits = { ceiling: null, floor: null, slo: null, bound: null };
+  const spec = {
+    kind: 'preset',
+    name: 'm',
+    preset: 'http',
+    onNoData: 'wait',
+    dryRun: false,
+    replicaLabels: [],
+    ...limits,
+  } as const;
+  const resolve = () => resolvePresets([spec], [httpPreset], buildThreeStepPlan().target, probe);
+  await waitUntil('a scrape', async () => (await resolve()).metrics.length > 0);
+  const { metrics, findings } = await resolve();
+  assert.deepEqual(findings, []);
+  assert.deepEqual(
+    metrics.map((metric) => (metric.kind === 'latency' ? metric.form : metric.kind)),
+    ['counted', 'native'],
+  );
+
+  await fetch(`http://${appAddress}/observe?code=503&seconds=0.25&times=3`);
+  const queries = metrics.slice(0, 1).map(toQuery);
+  const countNow = async (maxRawSeries: number): Promise<string> => {
+    const [sample] = await createProvider(maxRawSeries).sample(queries, Date.now(), Date.now(), signal);
+    const sum = (series: readonly Series[]): number =>
+      series.reduce((total, { points }) => total + (points.at(-1)?.[1] ?? 0), 0);
+    return sample?.kind === 'counters' ? `${sum(sample.failures)}/${sum(sample.requests)}` : JSON.stringify(sample);
+  };
+  await waitUntil('3 failures of 11 requests', async () => (await countNow(1e9)) === '3/11');
+  assert.equal(await countNow(0), '3/11');
+  await waitUntil('the scrape interval', async () => (await provider.check(queries, signal)).scrapeIntervalMs !== null);
 });

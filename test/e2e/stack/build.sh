@@ -300,7 +300,13 @@ ensure_packages() {
 }
 
 # --- main -------------------------------------------------------------------
-stamp_of() { { echo "${PIN[$1]}"; declare -f "build_$1" manifests conda_programs install_go copy_sources; } | sha256sum | cut -d' ' -f1; }
+stamp_of() {
+  {
+    echo "${PIN[$1]}"
+    declare -f "build_$1" manifests conda_programs install_go copy_sources
+    [ "$1" != histograms ] || cat "$HERE/../../conformance/prometheus/app/main.go"
+  } | sha256sum | cut -d' ' -f1
+}
 
 build() {
   local name=$1 stamp started work

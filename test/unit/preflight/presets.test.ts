@@ -75,6 +75,37 @@ describe('resolving a preset', () => {
   });
 
   test.each([
+    ['http', 'http_request_duration_seconds'],
+    ['auto', 'http_server_request_duration_seconds'],
+  ])('reads errors and latency of `preset: %s` from the native histogram %s', async (preset, name) => {
+    const present = new RegExp(`^(histogram_count\\()?${name}\\{`);
+    const { metrics, findings } = await resolveOnePreset(buildPresetSpec({ preset }), buildRoutedTarget(), present);
+
+    expect(findings.filter(({ rule }) => rule !== 'preset-auto-selected')).toEqual([]);
+    expect(metrics).toMatchObject([
+      {
+        requests: stringWithFragments(`histogram_count(${name}{`),
+        failures: stringWithFragments(`histogram_count(${name}{`, '=~"5.."})'),
+      },
+      { form: 'native', histogram: stringWithFragments(`${name}{`) },
+    ]);
+  });
+
+  test('reports missing data if the provider rejects `histogram_count`', async () => {
+    const rejection = createFinding('query-rejected', 'metric "users"', 'unknown function');
+    const probe: MetricProbe = async (metric) =>
+      getMetricSelector(metric).startsWith('histogram_count') ? problem(rejection) : ok(false);
+    const { findings } = await resolvePresets(
+      [buildPresetSpec({ preset: 'http' })],
+      PRESETS,
+      buildRoutedTarget(),
+      probe,
+    );
+
+    expect(findings).toMatchObject([{ rule: 'preset-no-data' }]);
+  });
+
+  test.each([
     ['traefik', TRAEFIK_SELECTOR, 0.25],
     ['istio', /^istio_/, 250],
   ])("converts `bound` to the histogram's unit for the %s preset", async (preset, present, bound) => {

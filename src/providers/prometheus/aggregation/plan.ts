@@ -8,7 +8,12 @@ import {
   OTHER_ROUTES,
   readRouteFromLabels,
 } from '../../../analysis/counting/routes.ts';
-import { addSelectorMatchers, compileSelector, type LabelledSeries } from '../../../promql/selectors.ts';
+import {
+  addSelectorMatchers,
+  compileSelector,
+  type LabelledSeries,
+  unwrapNativeHistogramCount,
+} from '../../../promql/selectors.ts';
 import { isStatusCodeOrClass, isStatusLabel } from '../../../promql/statuses.ts';
 import { type Ms, ok, type Result } from '../../../util/units.ts';
 import {
@@ -124,7 +129,10 @@ export const planAggregation = async (
 /** Lists the labels on which only `failures` filters. The analysis reads them to find 5xx responses that it misses. */
 const listFailureLabels = (query: CounterOrLatencyQuery): readonly string[] => {
   if (query.kind !== 'counted') return [];
-  const [requests, failures] = [compileSelector(query.requests), compileSelector(query.failures)];
+  const [requests, failures] = [
+    compileSelector(unwrapNativeHistogramCount(query.requests)),
+    compileSelector(unwrapNativeHistogramCount(query.failures)),
+  ];
   if (!requests.ok || !failures.ok) return [];
   const sharedMatchers = requests.value.matchers.map(({ text }) => text);
   return failures.value.matchers.filter(({ text }) => !sharedMatchers.includes(text)).map(({ label }) => label);

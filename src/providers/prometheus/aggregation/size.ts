@@ -2,7 +2,14 @@
 
 import { buildRangeQuery } from '../../../promql/selectors.ts';
 import { type Ms, ok, type Result } from '../../../util/units.ts';
-import { type CounterSource, narrowCounterSource, selectTotalSeries } from '../counter-source.ts';
+import {
+  type CounterOrLatencyQuery,
+  type CounterSource,
+  fetchCounterSeries,
+  narrowCounterSource,
+  selectTotalSeries,
+} from '../counter-source.ts';
+import { PREFLIGHT_QUERY_RANGE } from '../findings.ts';
 import type { PrometheusQueryResult, QueryProblem, RunQuery } from '../response.ts';
 import { POD_LABELS } from './subquery.ts';
 
@@ -52,19 +59,28 @@ export const measureLargeSource = async (
   return ok(cost > maxRawSeries ? { series, totalSeries, podLabel, largestPod } : null);
 };
 
+/** The same range as `PREFLIGHT_QUERY_RANGE`. */
+const REPRESENTATIVE_RANGE_MS: Ms = 5 * 60_000;
+
 /**
  * Fetches raw series that show a source's labels, buckets and scrape interval. For a large service these are the
  * series of one pod, and otherwise all of them.
  */
 export const fetchRepresentativeSeries = async (
   runQuery: RunQuery,
+  query: CounterOrLatencyQuery,
   source: CounterSource,
-  range: string,
   at: Ms | null,
   signal: AbortSignal,
 ): Promise<PrometheusQueryResult> => {
   const size = await measureLargeSource(runQuery, source, { at, maxRawSeries: MAX_RAW_SERIES }, signal);
   if (!size.ok) return size;
-  const { selector } = narrowCounterSource(source, size.value === null ? [] : [size.value.largestPod]);
-  return runQuery(buildRangeQuery(selector, range), at, signal);
+  const narrowSource = narrowCounterSource(source, size.value === null ? [] : [size.value.largestPod]);
+  const { selector, extract } = narrowSource;
+  if (extract === undefined) return runQuery(buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE), at, signal);
+  // A subquery needs an explicit time. The count has the provider's time, and is empty for ordinary series.
+  const count = await runQuery(`count(${extract}(${selector}))`, at, signal);
+  const to = count.ok ? count.value.series[0]?.points[0]?.[0] : undefined;
+  if (to === undefined) return count;
+  return fetchCounterSeries(runQuery, query, narrowSource, { from: to - REPRESENTATIVE_RANGE_MS, to }, signal);
 };

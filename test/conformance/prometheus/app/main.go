@@ -2,6 +2,7 @@
 //
 //	GET /observe?code=200&seconds=0.25&times=3   records requests
 //	GET /classic, /native, /both, /summary        the metrics endpoint of each form
+//	GET /only-native                              the native histogram, without a request counter
 package main
 
 import (
@@ -35,6 +36,9 @@ func main() {
 		registry.MustRegister(requests, durations)
 		http.Handle("/"+form, promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	}
+	onlyNative := prometheus.NewRegistry()
+	onlyNative.MustRegister(forms["native"])
+	http.Handle("/only-native", promhttp.HandlerFor(onlyNative, promhttp.HandlerOpts{}))
 	http.HandleFunc("/observe", func(_ http.ResponseWriter, request *http.Request) {
 		code := request.FormValue("code")
 		seconds, _ := strconv.ParseFloat(request.FormValue("seconds"), 64)
