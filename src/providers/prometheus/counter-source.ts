@@ -11,6 +11,7 @@ import { type Ms, ok } from '../../util/units.ts';
 import {
   fetchAtScrapeTimes,
   listScrapeTargetLabels,
+  type SubqueryStep,
   selectSampleInStep,
   type TimeRange,
 } from './aggregation/subquery.ts';
@@ -59,8 +60,8 @@ export const selectTotalSeries = ({ role, selector }: CounterSource): string =>
   addSelectorMatchers(selector, role === 'buckets' ? ['le="+Inf"'] : []);
 
 /** A native histogram is selected plainly, because Prometheus 2.42 returns no histogram from `last_over_time`. */
-export const selectCountersInStep = ({ selector, extract }: CounterSource, stepMs: Ms): string =>
-  extract === undefined ? selectSampleInStep(selector, stepMs) : `${extract}(${selector})`;
+export const selectCountersInStep = ({ selector, extract }: CounterSource, step: SubqueryStep): string =>
+  extract === undefined ? selectSampleInStep(selector, step) : `${extract}(${selector}${step.offset})`;
 
 /** Native histograms are read in steps of this length. If scrapes are more frequent, only some of them are read. */
 const NATIVE_STEP_MS: Ms = 4_000;
@@ -79,9 +80,9 @@ export const fetchCounterSeries = async (
   const { selector, extract } = source;
   if (extract === undefined)
     return runQuery(buildRangeQuery(selector, `${Math.round(range.to - range.from)}ms`), range.to, signal);
-  const expressions = [selectCountersInStep(source, NATIVE_STEP_MS)];
+  const buildExpressions = (step: SubqueryStep): readonly string[] => [selectCountersInStep(source, step)];
   const targetLabels = listScrapeTargetLabels(replicaLabels);
-  const subquery = { expressions, selector, targetLabels, stepMs: NATIVE_STEP_MS };
+  const subquery = { buildExpressions, selector, timeSelector: selector, targetLabels, stepMs: NATIVE_STEP_MS };
   const response = await fetchAtScrapeTimes(runQuery, subquery, range, signal);
   return response.ok ? ok({ type: 'matrix', series: response.value.series }) : response;
 };

@@ -25,7 +25,10 @@ export const POD_NAMES = ['web-b', 'web-c', 'web-d', 'web-f', 'web-0'];
 /** With this limit, each metric is summed, and read in several shards. */
 export const FEW_SERIES = 50;
 
-/** Pod 1 restarts, pod 2 is deleted, pod 3 loses a series and gains one, and two replicas scrape pod 4. */
+/**
+ * Pod 1 restarts, and pod 2 is deleted. Pod 3 loses a series and gains one, and gets the busiest route late.
+ * Two replicas scrape pod 4.
+ */
 const buildPodSeries = (pod: number, replica: number): WrittenSeries[] => {
   const series: WrittenSeries[] = [];
   for (let route = 0; route < 34; route += 1)
@@ -36,8 +39,9 @@ const buildPodSeries = (pod: number, replica: number): WrittenSeries[] => {
     ] as const) {
       const points: [number, number | null][] = [];
       const isChanging = pod === 3 && method === 'PUT';
+      const isLate = pod === 3 && route === 0;
       const end = pod === 2 || (isChanging && route === 1) ? 24 : 36;
-      for (let scrape = isChanging && route === 2 ? 22 : 0; scrape <= end; scrape += 1) {
+      for (let scrape = (isChanging && route === 2) || isLate ? 22 : 0; scrape <= end; scrape += 1) {
         const age = (scrape + replica / 2 - (pod === 1 && scrape > 25 ? 25 : 0)) * 2;
         points.push([
           START + scrape * 15_000 + pod * 1_700 + replica * 7_500,

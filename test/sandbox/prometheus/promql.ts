@@ -152,7 +152,8 @@ const evaluateSubquery = (query: Query, node: SyntaxNode): PromqlValue => {
 
 const evaluateOffset = (query: Query, node: SyntaxNode): PromqlValue => {
   const [inner] = listChildExpressions(node);
-  const [duration] = findDescendantNodes(node, 'NumberDurationLiteralInDurationContext');
+  // A range selector has a duration of its own, before the offset's.
+  const duration = findDescendantNodes(node, 'NumberDurationLiteralInDurationContext').at(-1);
   if (inner === undefined) throw new ParseError(node.from + 1, 'offset modifier must be preceded by a selector');
   return evaluateSyntaxNode(
     { ...query, atMs: query.atMs - parsePromDurationMs(duration ? getNodeText(query, duration) : '0') },
@@ -184,8 +185,8 @@ const evaluateFunctionCall = (query: Query, node: SyntaxNode): PromqlValue => {
   });
   const selector = nodes[0]?.name === 'VectorSelector' ? getCachedMatchers(query, nodes[0]) : [];
   const equalityMatchers = selector.filter(({ name: label, op }) => op === '=' && label !== '__name__');
-  // Only a plain selector passes its samples' own times to `timestamp`.
-  if (name === 'timestamp' && nodes[0]?.name !== 'VectorSelector')
+  // Only a selector, with or without an offset, passes its samples' own times to `timestamp`.
+  if (name === 'timestamp' && !['VectorSelector', 'OffsetExpr'].includes(nodes[0]?.name ?? ''))
     throw new ExecutionError('the sandbox implements timestamp only for a selector');
   return definition.call(
     args,

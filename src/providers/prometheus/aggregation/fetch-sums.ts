@@ -2,24 +2,26 @@
 
 import { OTHER_ROUTES } from '../../../analysis/counting/routes.ts';
 import type { LabelledSeries } from '../../../promql/selectors.ts';
-import { ok } from '../../../util/units.ts';
+import { ok, type Result } from '../../../util/units.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,
   fetchCounterSeries,
+  getRequestCounterSource,
   narrowCounterSource,
   selectCountersInStep,
   selectTotalSeries,
 } from '../counter-source.ts';
-import type { PrometheusQueryResult, RunQuery } from '../response.ts';
+import type { PrometheusQueryResult, QueryProblem, RunQuery } from '../response.ts';
 import { type LastSamplesByTarget, sumSeriesLocally } from './local-sums.ts';
-import type { AggregationPlan, SeriesGrouping } from './plan.ts';
+import { type AggregationPlan, escapePromqlRegex, type SeriesGrouping } from './plan.ts';
 import {
   buildLabelValuesKey,
   fetchAtScrapeTimes,
   isExpressionResult,
   type ScrapeSubquery,
   type SubqueryResult,
+  type SubqueryStep,
   type TimeRange,
   withConstantLabel,
 } from './subquery.ts';
@@ -42,20 +44,13 @@ export const fetchSummedCounters = async (
   signal: AbortSignal,
 ): Promise<PrometheusQueryResult> => {
   const { query, source, plan, grouping, range, localPods } = request;
-  const responses = await Promise.all(
-    listShardMatchers(request).map((matchers) =>
-      fetchAtScrapeTimes(
-        runQuery,
-        buildSumSubquery(narrowCounterSource(source, matchers), plan, grouping),
-        range,
-        signal,
-      ),
-    ),
+  const shardResults = await Promise.all(
+    listShardMatchers(request).map((matchers) => fetchShard(runQuery, request, matchers, signal)),
   );
   const shards: (readonly LabelledSeries[])[] = [];
-  for (const response of responses) {
-    if (!response.ok) return response;
-    shards.push(dropIncompleteLastScrapes(response.value, plan.targetLabels));
+  for (const result of shardResults) {
+    if (!result.ok) return result;
+    shards.push(result.value);
   }
 
   // A sum falls if the pod restarts, but also if one of its series expires. Only the raw series tell these apart.
@@ -76,17 +71,52 @@ export const fetchSummedCounters = async (
   return podResults.find((result) => !result.ok) ?? ok({ type: 'matrix', series });
 };
 
+/**
+ * Fetches the sums and sizes of some pods. In Prometheus 2.42, `timestamp` on all series costs about as much as the
+ * sums. So only each pod's busiest series gives the times, and a pod without that series is read again.
+ */
+const fetchShard = async (
+  runQuery: RunQuery,
+  { query, source, plan, grouping, range }: SumRequest,
+  matchers: readonly string[],
+  signal: AbortSignal,
+): Promise<Result<readonly LabelledSeries[], QueryProblem>> => {
+  const busiest = narrowCounterSource(getRequestCounterSource(query), [...matchers, ...plan.busiestSeries]);
+  const subquery = buildSumSubquery(narrowCounterSource(source, matchers), plan, grouping);
+  const response = await fetchAtScrapeTimes(
+    runQuery,
+    { ...subquery, timeSelector: selectTotalSeries(busiest) },
+    range,
+    signal,
+  );
+  if (!response.ok) return response;
+  const pods = new Set(response.value.untimed.map((labels) => labels[plan.podLabel] ?? ''));
+  const series = dropIncompleteLastScrapes(response.value, plan.targetLabels).filter(
+    ({ labels }) => !pods.has(labels[plan.podLabel] ?? ''),
+  );
+  if (pods.size === 0) return ok(series);
+
+  const podMatcher = `${plan.podLabel}=~${JSON.stringify([...pods].map(escapePromqlRegex).join('|'))}`;
+  const podSubquery = buildSumSubquery(narrowCounterSource(source, [podMatcher]), plan, grouping);
+  const podResponse = await fetchAtScrapeTimes(runQuery, podSubquery, range, signal);
+  return podResponse.ok
+    ? ok([...series, ...dropIncompleteLastScrapes(podResponse.value, plan.targetLabels)])
+    : podResponse;
+};
+
 export const buildSumSubquery = (
   source: CounterSource,
   { targetLabels }: AggregationPlan,
   { labels, partitions, stepMs }: SeriesGrouping,
 ): ScrapeSubquery => {
-  const expressions = partitions.map(({ matchers, mergedLabel }) => {
-    const counters = selectCountersInStep(narrowCounterSource(source, matchers), stepMs);
-    const sum = `sum by (${labels.filter((label) => label !== mergedLabel).join(', ')}) (${counters})`;
-    return mergedLabel === null ? sum : withConstantLabel(sum, mergedLabel, OTHER_ROUTES);
-  });
-  return { expressions, selector: selectTotalSeries(source), targetLabels, stepMs };
+  const buildExpressions = (step: SubqueryStep): readonly string[] =>
+    partitions.map(({ matchers, mergedLabel }) => {
+      const counters = selectCountersInStep(narrowCounterSource(source, matchers), step);
+      const sum = `sum by (${labels.filter((label) => label !== mergedLabel).join(', ')}) (${counters})`;
+      return mergedLabel === null ? sum : withConstantLabel(sum, mergedLabel, OTHER_ROUTES);
+    });
+  const selector = selectTotalSeries(source);
+  return { buildExpressions, selector, timeSelector: selector, targetLabels, stepMs };
 };
 
 const hasDecrease = ({ points }: LabelledSeries): boolean =>

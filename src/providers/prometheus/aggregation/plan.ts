@@ -27,7 +27,7 @@ import {
 import type { QueryProblem, RunQuery } from '../response.ts';
 import { estimateScrapeInterval } from '../scrape-interval.ts';
 import { measureLargeSource, type SourceSize } from './size.ts';
-import { listScrapeTargetLabels } from './subquery.ts';
+import { buildLabelValuesKey, listScrapeTargetLabels } from './subquery.ts';
 
 /** The series that are summed in the same way. Every series is in exactly one partition. */
 export interface SeriesPartition {
@@ -49,6 +49,8 @@ export interface AggregationPlan extends SourceSize {
   readonly history: SeriesGrouping;
   readonly targetLabels: readonly string[];
   readonly scrapeMs: Ms;
+  /** The label matchers for the busiest series of a pod, which nearly every pod has. */
+  readonly busiestSeries: readonly string[];
   readonly maxRawSeries: number;
 }
 
@@ -122,8 +124,24 @@ export const planAggregation = async (
     history: buildGrouping(isLatency ? MAX_LATENCY_HISTORY_ROUTES : MAX_NAMED_ROUTES, HISTORY_STEP_MS),
     targetLabels,
     scrapeMs,
+    busiestSeries: listBusiestSeriesMatchers(example.value.series, targetLabels),
     maxRawSeries,
   });
+};
+
+/** Lists matchers for the labels in which a pod's busiest series differs from the other series of its scrape target. */
+const listBusiestSeriesMatchers = (
+  series: readonly LabelledSeries[],
+  targetLabels: readonly string[],
+): readonly string[] => {
+  const getLastValue = ({ points }: LabelledSeries): number => points.at(-1)?.[1] ?? 0;
+  const { labels: busiest } = series.reduce((a, b) => (getLastValue(b) > getLastValue(a) ? b : a));
+  const target = buildLabelValuesKey(busiest, targetLabels);
+  const targetSeries = series.filter(({ labels }) => buildLabelValuesKey(labels, targetLabels) === target);
+  return Object.entries(busiest)
+    .filter(([name, value]) => /^[a-zA-Z]\w*$/.test(name) && value.length <= MAX_ROUTE_LENGTH)
+    .filter(([name, value]) => targetSeries.some(({ labels }) => labels[name] !== value))
+    .map(([name, value]) => `${name}=${JSON.stringify(value)}`);
 };
 
 /** Lists the labels on which only `failures` filters. The analysis reads them to find 5xx responses that it misses. */
@@ -160,13 +178,13 @@ const listBusiestRoutes = async (
   let bytes = 0;
   for (const route of new Set(routes)) {
     if (route === OTHER_ROUTES || route.length > MAX_ROUTE_LENGTH) continue;
-    bytes += encodeURIComponent(JSON.stringify(escapeRegex(route))).length;
+    bytes += encodeURIComponent(JSON.stringify(escapePromqlRegex(route))).length;
     if (bytes <= MAX_ROUTE_PATTERN_BYTES) namedRoutes.push(route);
   }
   return ok(namedRoutes);
 };
 
-const escapeRegex = (text: string): string => text.replaceAll(/[\\.+*?()|[\]{}^$]/g, '\\$&');
+export const escapePromqlRegex = (text: string): string => text.replaceAll(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 
 /**
  * Keeps the names of these routes and of probes, and merges all other routes. With `statusLabel`, the routes of 4xx and
@@ -180,7 +198,7 @@ const partitionByRoute = (
 ): readonly SeriesPartition[] => {
   if (routeLabel === undefined) return [{ matchers: [], mergedLabel: null }];
   const split = (namedRoutes: readonly string[], matchers: readonly string[]): readonly SeriesPartition[] => {
-    const pattern = JSON.stringify([PROBE_ROUTES_PATTERN, ...namedRoutes.map(escapeRegex)].join('|'));
+    const pattern = JSON.stringify([PROBE_ROUTES_PATTERN, ...namedRoutes.map(escapePromqlRegex)].join('|'));
     return [
       { matchers: [...matchers, `${routeLabel}!~${pattern}`], mergedLabel: routeLabel },
       { matchers: [...matchers, `${routeLabel}=~${pattern}`], mergedLabel: null },

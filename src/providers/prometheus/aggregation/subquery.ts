@@ -16,11 +16,19 @@ export interface TimeRange {
   readonly to: Ms;
 }
 
+export interface SubqueryStep {
+  readonly stepMs: Ms;
+  /** The `offset` modifier that every selector needs, or an empty string. */
+  readonly offset: string;
+}
+
 export interface ScrapeSubquery {
-  /** The expressions to read, with the largest last, because each `or` copies its left side. Their labels must differ. */
-  readonly expressions: readonly string[];
-  /** A selector with a series in every scrape that the expressions read. */
+  /** Builds the expressions to read, whose labels must differ. The largest is last, because `or` copies its left side. */
+  readonly buildExpressions: (step: SubqueryStep) => readonly string[];
+  /** The selector whose series are counted in each scrape. */
   readonly selector: string;
+  /** The selector whose samples give the time of each scrape. */
+  readonly timeSelector: string;
   readonly targetLabels: readonly string[];
   readonly stepMs: Ms;
 }
@@ -29,6 +37,8 @@ export interface SubqueryResult {
   readonly series: readonly LabelledSeries[];
   /** For each scrape target, the number of the selector's series in each scrape. */
   readonly sizes: readonly LabelledSeries[];
+  /** The labels of the results that lack a point, because `timeSelector` has no sample in that scrape. */
+  readonly untimed: readonly Labels[];
 }
 
 /**
@@ -46,7 +56,8 @@ export const buildLabelValuesKey = (labels: Labels, names: readonly string[]): s
   JSON.stringify(names.map((name) => labels[name] ?? ''));
 
 /** Selects each series' sample in a step, and nothing if it has none. A plain selector would repeat older samples. */
-export const selectSampleInStep = (selector: string, stepMs: Ms): string => `last_over_time(${selector}[${stepMs}ms])`;
+export const selectSampleInStep = (selector: string, { stepMs, offset }: SubqueryStep): string =>
+  `last_over_time(${selector}[${stepMs}ms]${offset})`;
 
 export const withConstantLabel = (expression: string, label: string, value: string): string =>
   `label_replace(${expression}, "${label}", "${value}", "", "")`;
@@ -58,37 +69,42 @@ export const isExpressionResult = ({ labels }: LabelledSeries): boolean => label
 
 export const fetchAtScrapeTimes = async (
   runQuery: RunQuery,
-  { expressions, selector, targetLabels, stepMs }: ScrapeSubquery,
+  { buildExpressions, selector, timeSelector, targetLabels, stepMs }: ScrapeSubquery,
   { from, to }: TimeRange,
   signal: AbortSignal,
 ): Promise<Result<SubqueryResult, QueryProblem>> => {
+  // Steps fall on multiples of their length. The offset makes the last one read at `to`, so that all requests of a poll
+  // end with the same scrape.
+  const end = Math.ceil(to / stepMs) * stepMs;
+  const offsetMs = Math.round(end - to);
+  const step = { stepMs, offset: offsetMs === 0 ? '' : ` offset ${offsetMs}ms` };
   const byTarget = `by (${targetLabels.join(', ')})`;
   const parts = [
-    withConstantLabel(`max ${byTarget} (timestamp(${selector}))`, PART_LABEL, 'time'),
-    withConstantLabel(`count ${byTarget} (${selectSampleInStep(selector, stepMs)})`, PART_LABEL, 'size'),
-    ...expressions,
+    withConstantLabel(`max ${byTarget} (timestamp(${timeSelector}${step.offset}))`, PART_LABEL, 'time'),
+    withConstantLabel(`count ${byTarget} (${selectSampleInStep(selector, step)})`, PART_LABEL, 'size'),
+    ...buildExpressions(step),
   ];
-  // Steps fall on multiples of their length. The last step must not be before `to`, or the newest scrape is missed.
-  const end = Math.ceil(to / stepMs) * stepMs;
-  const response = await runQuery(`(${parts.join(' or ')})[${Math.ceil(end - from)}ms:${stepMs}ms]`, end, signal);
+  const response = await runQuery(`(${parts.join(' or ')})[${Math.ceil(to - from)}ms:${stepMs}ms]`, end, signal);
   if (!response.ok) return response;
 
   const seriesByPart = Map.groupBy(response.value.series, ({ labels }) => labels[PART_LABEL]);
   const scrapeTimesByTarget = new Map<string, ReadonlyMap<Ms, number>>();
   for (const { labels, points } of seriesByPart.get('time') ?? [])
     scrapeTimesByTarget.set(buildLabelValuesKey(labels, targetLabels), new Map(points));
+  const untimed = new Set<Labels>();
   const withScrapeTimes = ({ labels, points }: LabelledSeries): LabelledSeries => {
     const secondsByStep = scrapeTimesByTarget.get(buildLabelValuesKey(labels, targetLabels));
     const scrapes: (readonly [Ms, number])[] = [];
-    for (const [step, value] of points) {
-      const at = Math.round((secondsByStep?.get(step) ?? Number.NaN) * 1000);
+    for (const [stepAt, value] of points) {
+      const at = Math.round((secondsByStep?.get(stepAt) ?? Number.NaN) * 1000);
+      // A size proves a scrape in this step. `timestamp` returns an older time if its series was missing from it.
+      if (Number.isNaN(at) || (labels[PART_LABEL] === 'size' && at < stepAt - offsetMs - stepMs)) untimed.add(labels);
       // Prometheus 2 includes both ends of a range, so a sample at the time of a step is also in the next step.
-      if (at > (scrapes.at(-1)?.[0] ?? from) && at <= to) scrapes.push([at, value]);
+      else if (at > (scrapes.at(-1)?.[0] ?? from)) scrapes.push([at, value]);
     }
     return { labels, points: scrapes };
   };
-  return ok({
-    series: (seriesByPart.get(undefined) ?? []).map(withScrapeTimes),
-    sizes: (seriesByPart.get('size') ?? []).map(withScrapeTimes),
-  });
+  const series = (seriesByPart.get(undefined) ?? []).map(withScrapeTimes);
+  const sizes = (seriesByPart.get('size') ?? []).map(withScrapeTimes);
+  return ok({ series, sizes, untimed: [...untimed] });
 };

@@ -101,6 +101,24 @@ describe('a large service', () => {
     expect(shards.flat()).toHaveLength(POD_NAMES.length);
   });
 
+  test("keeps a pod's scrapes if its busiest series ends without a staleness marker", async () => {
+    const series = COUNTER_SERIES.map(({ labels, points }) =>
+      labels['pod'] === 'web-0' && labels['route'] === '/r0'
+        ? { labels, points: points.slice(0, 32) }
+        : { labels, points },
+    );
+    const query = { ...ERRORS_QUERY, failures: 'r_total{code="500", route="/r1"}' };
+    const { createProvider } = createSandboxPrometheus(series);
+    const readLastFailures = async (maxRawSeries: number) => {
+      const [sample] = await createProvider(maxRawSeries).sample([query], NOW - 75_000, NOW, signal);
+      const failures = sample?.kind === 'counters' ? sample.failures : [];
+      return failures.find(({ pod }) => pod === 'web-0')?.points.slice(-8);
+    };
+
+    expect(await readLastFailures(FEW_SERIES)).toEqual(await readLastFailures(Infinity));
+    expect(await readLastFailures(FEW_SERIES)).toHaveLength(8);
+  });
+
   test('has no sample if one shard fails', async () => {
     const { createProvider } = createSandboxPrometheus(COUNTER_SERIES, (query) =>
       query.includes('pod!~') ? createMetricsUnreachableProblem('no response within 10s') : null,
