@@ -1,5 +1,7 @@
 // Measures what reading a preset's metrics costs, on a real Prometheus. It needs Linux, for Prometheus's CPU time.
 //
+// With --before, today's pre-flight also runs with the Prometheus provider of that commit.
+//
 //   npx node test/bench/scale.ts [--before COMMIT] [--prometheus PROGRAM] [--sizes 3x4,10x10,50x50]
 
 import { execFileSync } from 'node:child_process';
@@ -8,9 +10,14 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createListRef, POD } from '../../src/kube/objects/objects.ts';
 import type { BoundQuery, Sample } from '../../src/model/sample.ts';
+import { validateMetrics } from '../../src/preflight/validate-metrics.ts';
+import { PRESETS } from '../../src/providers/presets/index.ts';
 import type { createPrometheusProvider } from '../../src/providers/prometheus/index.ts';
 import { createHttpClient } from '../../src/system/http/http.ts';
 import { startRealPrometheus, type WrittenSeries, writeSeries } from '../conformance/prometheus/server.ts';
+import { buildTestSpec } from '../fakes/spec.ts';
+import { buildThreeStepPlan } from '../unit/rollout/plan.ts';
+import { mockWorkload } from '../unit/rollout/reconciler/adapters.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const { values: options } = parseArgs({
@@ -22,6 +29,7 @@ const { values: options } = parseArgs({
 });
 const BOUNDS = ['0.005', '0.01', '0.025', '0.05', '0.1', '0.25', '0.5', '1', '2.5', '5', '10', '+Inf'];
 const NAME = 'http_request_duration_seconds';
+const PODS = 'web-7d9c6b5f4-.+';
 const NOW = Date.now();
 const { signal } = new AbortController();
 
@@ -47,6 +55,14 @@ const buildPodSeries = (namespace: string, index: number, routes: number): Writt
   return series;
 };
 
+const LIMITS = { ceiling: null, floor: null, slo: null, bound: null };
+const SPEC = buildTestSpec({
+  metrics: [
+    { kind: 'preset', name: 'web', preset: 'http', onNoData: 'wait', dryRun: false, replicaLabels: [], ...LIMITS },
+  ],
+});
+const WORKLOAD = { ...mockWorkload, podsExpression: () => ({ stable: PODS, canary: null }) };
+
 const sources = new Map([['now', ROOT]]);
 if (options.before !== undefined) {
   const folder = join(ROOT, '.cache/scale', options.before.replaceAll(/\W/g, '-'));
@@ -67,23 +83,23 @@ const listErrors = (samples: readonly Sample[]): string[] =>
   );
 
 console.log(
-  '| Pods x routes | Stored series | Code | Phase | Series read | MiB | Action CPU s | Prometheus CPU s | Errors |',
+  '| Pods x routes | Stored series | Code | Phase | Series read | MiB | Action CPU s | Prometheus CPU s | Wall s | Problems |',
 );
-console.log('|---|---|---|---|---|---|---|---|---|');
+console.log('|---|---|---|---|---|---|---|---|---|---|');
 for (const size of options.sizes.split(',')) {
   const [pods = 0, routes = 0] = size.split('x').map(Number);
   for (let pod = 0; pod < pods; pod += 1) await writeSeries(prometheus.url, buildPodSeries(size, pod, routes));
-  const matchers = `namespace="${size}", pod=~"web-7d9c6b5f4-.+"`;
+  const matchers = `namespace="${size}", pod=~"${PODS}"`;
   const common = { arm: 'stable', replicaLabels: [], pods: createListRef(POD, size), probePaths: [] } as const;
   const queries: BoundQuery[] = [
     {
       ...common,
-      metric: 'errors',
+      metric: 'web: failures',
       kind: 'counted',
       requests: `http_requests_total{${matchers}}`,
       failures: `http_requests_total{${matchers}, code=~"5.."}`,
     },
-    { ...common, metric: 'latency', kind: 'latency', histogram: `${NAME}_bucket{${matchers}}` },
+    { ...common, metric: 'web: latency', kind: 'latency', histogram: `${NAME}_bucket{${matchers}}` },
   ];
   for (const [code, folder] of sources) {
     const module: { createPrometheusProvider: typeof createPrometheusProvider } = await import(
@@ -107,18 +123,27 @@ for (const size of options.sizes.split(',')) {
       cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },
     });
     const phases = {
-      'pre-flight': async () => [
-        ...(await provider.check(queries, signal)).findings.map(({ message }) => message),
-        ...listErrors(await provider.readHistory(queries, NOW - 900_000, NOW, signal)),
-      ],
-      poll: async () => listErrors(await provider.sample(queries, NOW - 65_000, NOW, signal)),
+      'pre-flight': async () => {
+        const input = { spec: SPEC, source: provider, presets: PRESETS, workload: WORKLOAD, now: NOW, signal };
+        const target = { ...buildThreeStepPlan().target, namespace: size };
+        const { findings } = await validateMetrics(input, target, { objects: new Map(), lists: new Map() });
+        return findings.map(({ severity, rule }) => `${severity} ${rule}`);
+      },
+      poll: async () => listErrors(await provider.sample(queries, NOW - 75_000, NOW, signal)),
     };
     for (const [phase, run] of Object.entries(phases)) {
       [bytes, series] = [0, 0];
       const [prometheusCpu, actionCpu] = [await readPrometheusCpuSeconds(), process.cpuUsage()];
+      const startedAt = performance.now();
       const errors = [...new Set(await run())].join('; ');
       const { user, system } = process.cpuUsage(actionCpu);
-      const costs = [bytes / 2 ** 20, (user + system) / 1e6, (await readPrometheusCpuSeconds()) - prometheusCpu];
+      const wallSeconds = (performance.now() - startedAt) / 1000;
+      const costs = [
+        bytes / 2 ** 20,
+        (user + system) / 1e6,
+        (await readPrometheusCpuSeconds()) - prometheusCpu,
+        wallSeconds,
+      ];
       const stored = pods * routes * 3 * (BOUNDS.length + 2);
       console.log(
         `| ${[size, stored, code, phase, series, ...costs.map((cost) => cost.toFixed(2)), errors].join(' | ')} |`,
