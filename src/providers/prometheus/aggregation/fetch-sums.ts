@@ -1,23 +1,27 @@
 // Fetches a large service's counters as sums for each scrape target, with the timestamps of its scrapes.
 
 import { OTHER_ROUTES } from '../../../analysis/counting/routes.ts';
-import { addSelectorMatchers, type LabelledSeries } from '../../../promql/selectors.ts';
-import { ok } from '../../../util/units.ts';
+import type { LabelledSeries } from '../../../promql/selectors.ts';
+import { ok, type Result } from '../../../util/units.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,
   fetchCounterSeries,
+  getRequestCounterSource,
+  narrowCounterSource,
   selectCountersInStep,
+  selectTotalSeries,
 } from '../counter-source.ts';
-import type { PrometheusQueryResult, RunQuery } from '../response.ts';
+import type { PrometheusQueryResult, QueryProblem, RunQuery } from '../response.ts';
 import { type LastSamplesByTarget, sumSeriesLocally } from './local-sums.ts';
-import { type AggregationPlan, estimateSumCount, type SeriesGrouping, selectTotalSeries } from './plan.ts';
+import { type AggregationPlan, escapePromqlRegex, type SeriesGrouping } from './plan.ts';
 import {
   buildLabelValuesKey,
   fetchAtScrapeTimes,
   isExpressionResult,
   type ScrapeSubquery,
   type SubqueryResult,
+  type SubqueryStep,
   type TimeRange,
   withConstantLabel,
 } from './subquery.ts';
@@ -34,28 +38,19 @@ export interface SumRequest {
   readonly localPods: LocallySummedPods;
 }
 
-/** A step is shorter than the scrape interval, so that a scrape that comes early does not hide the one before it. */
-const STEP_SHARE_OF_SCRAPE_INTERVAL = 0.8;
-
 export const fetchSummedCounters = async (
   runQuery: RunQuery,
   request: SumRequest,
   signal: AbortSignal,
 ): Promise<PrometheusQueryResult> => {
   const { query, source, plan, grouping, range, localPods } = request;
-  const narrowSource = (matchers: readonly string[]): CounterSource => ({
-    ...source,
-    selector: addSelectorMatchers(source.selector, matchers),
-  });
-  const responses = await Promise.all(
-    listShardMatchers(request).map((matchers) =>
-      fetchAtScrapeTimes(runQuery, buildSumSubquery(narrowSource(matchers), plan, grouping), range, signal),
-    ),
+  const shardResults = await Promise.all(
+    listShardMatchers(request).map((matchers) => fetchShard(runQuery, request, matchers, signal)),
   );
   const shards: (readonly LabelledSeries[])[] = [];
-  for (const response of responses) {
-    if (!response.ok) return response;
-    shards.push(dropIncompleteLastScrapes(response.value, plan.targetLabels));
+  for (const result of shardResults) {
+    if (!result.ok) return result;
+    shards.push(result.value);
   }
 
   // A sum falls if the pod restarts, but also if one of its series expires. Only the raw series tell these apart.
@@ -66,7 +61,7 @@ export const fetchSummedCounters = async (
         return ok({ type: 'matrix', series: series.filter(isExpressionResult) });
       const memory = localPods.get(pod) ?? new Map();
       localPods.set(pod, memory);
-      const podSource = narrowSource([`${plan.podLabel}=${JSON.stringify(pod)}`]);
+      const podSource = narrowCounterSource(source, [`${plan.podLabel}=${JSON.stringify(pod)}`]);
       const raw = await fetchCounterSeries(runQuery, query, podSource, range, signal);
       if (!raw.ok) return raw;
       return ok({ type: 'matrix', series: sumSeriesLocally(raw.value.series, grouping, plan.targetLabels, memory) });
@@ -76,21 +71,52 @@ export const fetchSummedCounters = async (
   return podResults.find((result) => !result.ok) ?? ok({ type: 'matrix', series });
 };
 
+/**
+ * Fetches the sums and sizes of some pods. In Prometheus 2.42, `timestamp` on all series costs about as much as the
+ * sums. So only each pod's busiest series gives the times, and a pod without that series is read again.
+ */
+const fetchShard = async (
+  runQuery: RunQuery,
+  { query, source, plan, grouping, range }: SumRequest,
+  matchers: readonly string[],
+  signal: AbortSignal,
+): Promise<Result<readonly LabelledSeries[], QueryProblem>> => {
+  const busiest = narrowCounterSource(getRequestCounterSource(query), [...matchers, ...plan.busiestSeries]);
+  const subquery = buildSumSubquery(narrowCounterSource(source, matchers), plan, grouping);
+  const response = await fetchAtScrapeTimes(
+    runQuery,
+    { ...subquery, timeSelector: selectTotalSeries(busiest) },
+    range,
+    signal,
+  );
+  if (!response.ok) return response;
+  const pods = new Set(response.value.untimed.map((labels) => labels[plan.podLabel] ?? ''));
+  const series = dropIncompleteLastScrapes(response.value, plan.targetLabels).filter(
+    ({ labels }) => !pods.has(labels[plan.podLabel] ?? ''),
+  );
+  if (pods.size === 0) return ok(series);
+
+  const podMatcher = `${plan.podLabel}=~${JSON.stringify([...pods].map(escapePromqlRegex).join('|'))}`;
+  const podSubquery = buildSumSubquery(narrowCounterSource(source, [podMatcher]), plan, grouping);
+  const podResponse = await fetchAtScrapeTimes(runQuery, podSubquery, range, signal);
+  return podResponse.ok
+    ? ok([...series, ...dropIncompleteLastScrapes(podResponse.value, plan.targetLabels)])
+    : podResponse;
+};
+
 export const buildSumSubquery = (
   source: CounterSource,
-  { scrapeMs, targetLabels }: AggregationPlan,
-  { labels, partitions }: SeriesGrouping,
+  { targetLabels }: AggregationPlan,
+  { labels, partitions, stepMs }: SeriesGrouping,
 ): ScrapeSubquery => {
-  const stepMs = Math.ceil(STEP_SHARE_OF_SCRAPE_INTERVAL * scrapeMs);
-  const expressions = partitions.map(({ matchers, mergedLabel }) => {
-    const counters = selectCountersInStep(
-      { ...source, selector: addSelectorMatchers(source.selector, matchers) },
-      stepMs,
-    );
-    const sum = `sum by (${labels.filter((label) => label !== mergedLabel).join(', ')}) (${counters})`;
-    return mergedLabel === null ? sum : withConstantLabel(sum, mergedLabel, OTHER_ROUTES);
-  });
-  return { expressions, selector: selectTotalSeries(source), targetLabels, stepMs };
+  const buildExpressions = (step: SubqueryStep): readonly string[] =>
+    partitions.map(({ matchers, mergedLabel }) => {
+      const counters = selectCountersInStep(narrowCounterSource(source, matchers), step);
+      const sum = `sum by (${labels.filter((label) => label !== mergedLabel).join(', ')}) (${counters})`;
+      return mergedLabel === null ? sum : withConstantLabel(sum, mergedLabel, OTHER_ROUTES);
+    });
+  const selector = selectTotalSeries(source);
+  return { buildExpressions, selector, timeSelector: selector, targetLabels, stepMs };
 };
 
 const hasDecrease = ({ points }: LabelledSeries): boolean =>
@@ -118,29 +144,35 @@ const dropIncompleteLastScrapes = (
   });
 };
 
-/** The most that one request should return and read, to stay well within the size limit and the timeout. */
-const MAX_SHARD_BYTES = 6 * 1024 * 1024;
-const MAX_SHARD_SAMPLES = 1_000_000;
+/**
+ * A request may return this many bytes for each series that could be read raw, which is 10 MB by default. The estimate
+ * assumes that no series are merged, so it also bounds Prometheus's work.
+ */
+const MAX_SHARD_BYTES_PER_RAW_SERIES = 2_000;
 /** The approximate JSON sizes of a sum's labels and of one point. */
 const LABEL_BYTES = 200;
 const POINT_BYTES = 25;
 /** The characters that end a generated pod name (k8s.io/apimachinery, pkg/util/rand/rand.go). */
 const POD_NAME_ENDINGS = [...'bcdfghjklmnpqrstvwxz2456789'];
 
-/** Splits a large read by the last character of the pod's name, which also works for pods that do not exist yet. */
+/**
+ * Splits a large read by the last character of the pod's name, which also works for pods that do not exist yet. The
+ * port in `instance` is skipped, because all pods have the same one.
+ */
 const listShardMatchers = ({ source, plan, grouping, range }: SumRequest): readonly (readonly string[])[] => {
-  const scrapes = (range.to - range.from) / plan.scrapeMs;
-  // A histogram has one `_sum` series for about a dozen buckets.
-  const share = source.role === 'sums' && plan.examples.some((labels) => 'le' in labels) ? 0.1 : 1;
-  const bytes = share * estimateSumCount(plan, grouping) * (LABEL_BYTES + POINT_BYTES * scrapes);
-  const neededShards = Math.max(bytes / MAX_SHARD_BYTES, (share * plan.series * scrapes) / MAX_SHARD_SAMPLES);
-  const count = Math.min(POD_NAME_ENDINGS.length, Math.ceil(neededShards));
+  const series = source.role === 'buckets' ? plan.series : plan.totalSeries;
+  const bytes = series * (LABEL_BYTES + (POINT_BYTES * (range.to - range.from)) / grouping.stepMs);
+  const count = Math.min(
+    POD_NAME_ENDINGS.length,
+    Math.ceil(bytes / (plan.maxRawSeries * MAX_SHARD_BYTES_PER_RAW_SERIES)),
+  );
   if (count <= 1) return [[]];
   const endings = Array.from({ length: count - 1 }, (_, shard) =>
     POD_NAME_ENDINGS.filter((_ending, index) => index % count === shard).join(''),
   );
+  const toPattern = (characters: string): string => `"[^:]*[${characters}](:.*)?"`;
   return [
-    ...endings.map((characters) => [`${plan.podLabel}=~".*[${characters}]"`]),
-    [`${plan.podLabel}!~".*[${endings.join('')}]"`],
+    ...endings.map((characters) => [`${plan.podLabel}=~${toPattern(characters)}`]),
+    [`${plan.podLabel}!~${toPattern(endings.join(''))}`],
   ];
 };
