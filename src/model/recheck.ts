@@ -23,6 +23,8 @@ export const doubtSchema = symptomSchema.extend({
   degraded: countSchema,
   /** The level to which the service returns at weight 0 if the new version is the cause. */
   healthy: countSchema,
+  /** How much of the symptom's count makes one independent event. Unset means 1. */
+  eventSize: z.number().positive().exactOptional(),
 });
 /** A symptom that may have another cause than the new version, with the two levels that a recheck can find. */
 export type Doubt = Infer<typeof doubtSchema>;

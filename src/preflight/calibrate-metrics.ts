@@ -79,7 +79,7 @@ export const calibrateMetrics = (
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history))
       findings.push(buildNoHistoryFinding(metric));
     if (metric.kind === 'latency' && calibration.bounds.length === 0 && !hasMeanLatency(metric, current))
-      findings.push(buildMissingBucketsFinding(metric));
+      findings.push(buildMissingBucketsFinding(metric, findMetricSample(current, metric)));
   }
   return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations), findings };
 };
@@ -108,10 +108,19 @@ const buildNoHistoryFinding = ({ name }: EvidenceSpec): Finding =>
     'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
   );
 
-const buildMissingBucketsFinding = ({ name }: EvidenceSpec): Finding =>
-  createFinding(
+const buildMissingBucketsFinding = ({ name }: EvidenceSpec, current: Sample | null): Finding => {
+  const where = formatMetricLocation({ name });
+  if (current?.kind === 'error')
+    return createFinding(
+      'metrics-provider-unreachable',
+      where,
+      `Stable's histogram could not be read: ${current.message}`,
+      'Check the load on the metrics provider, and run the release again.',
+    );
+  return createFinding(
     'histogram-missing-buckets',
-    formatMetricLocation({ name }),
+    where,
     "Stable's histogram has no finite bucket to compare latency on.",
     'Check that `histogram` selects the `_bucket` series.',
   );
+};

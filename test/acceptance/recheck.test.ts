@@ -67,7 +67,7 @@ describe('an interrupted recheck', () => {
   test('is rolled back by a cancellation', () =>
     runWithRealisticApp(getScenario('bot-404-sticks'), 1, async (app) => {
       const { signal, onLine } = signalDuringRecheck();
-      const outcome = await app.release({}, { onLine, cancel: signal });
+      const outcome = await app.release({ drain: '1s' }, { onLine, cancel: signal });
 
       expect(outcome.run.outputs).toMatchObject({ 'reason-code': 'cancelled' });
       expect(getCanaryWeight(app)).toBe(0);

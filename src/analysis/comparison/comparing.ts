@@ -14,10 +14,10 @@ import { trackPodWarmUp } from '../service/warm-up.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
 import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from './evidence.ts';
 import { updateLatencyProfiles } from './latency-profiles.ts';
+// Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
+import { scorePoissonExcess } from './poisson.ts';
 import { addStepResponses } from './responses.ts';
 import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
-
-// Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
 const NO_RECENT_READINGS: RecentReadings = {
   readings: { stable: [], canary: [] },
@@ -158,6 +158,8 @@ const addScrapePairsToEvidence = (
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
   const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
+  const sumRecentReferenceCounts = (index: number): RequestCounts =>
+    sumScrapedRequestsAndFailures(metric.recent?.readings[getOtherVersion(subject)] ?? [], index);
   const streams = metric.streams.map((stream, index) =>
     pairs.reduce((current, pair) => {
       const withSubjectCounts =
@@ -172,7 +174,9 @@ const addScrapePairsToEvidence = (
               getOtherVersion(subject),
               sumScrapedRequestsAndFailures([pair.reference], index),
             );
-      return isAnalysed ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step) : withBothCounts;
+      return isAnalysed
+        ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step, sumRecentReferenceCounts(index))
+        : withBothCounts;
     }, stream),
   );
   if (!isAnalysed) return { ...metric, streams };
@@ -195,6 +199,8 @@ const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: 
   pending: { ...stream.pending, [version]: addRequestCounts(stream.pending[version] ?? NO_REQUEST_COUNTS, counts) },
 });
 
+const MIN_LOG_ODDS_OF_INCIDENT = Math.log(100);
+
 /** After the promotion, traffic returns to stable in two analysed steps. */
 const RETURN_STEPS = 2;
 
@@ -207,6 +213,7 @@ const addPendingCountsToEvidence = (
   spec: EvidenceSpec,
   stream: EvidenceStream,
   step: number,
+  recentReference: RequestCounts,
 ): EvidenceStream => {
   const subject = getVersionUnderTest(rollout);
   const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[getOtherVersion(subject)]];
@@ -218,7 +225,7 @@ const addPendingCountsToEvidence = (
   const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
   const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
   const frozen = isWithoutReference
-    ? computeFailureRatioUpperLimit(stream.total[getOtherVersion(subject)], calibration.phi)
+    ? estimateIdleVersionFailureRatio(stream.total[getOtherVersion(subject)], recentReference, calibration.phi)
     : null;
   const tick = {
     step,
@@ -238,6 +245,17 @@ const addPendingCountsToEvidence = (
     },
     evidence,
   };
+};
+
+/**
+ * Returns the highest failure ratio that a version without traffic may have. It follows from the whole rollout, unless
+ * the version's last requests failed clearly more often. An incident has then begun, which hits both versions.
+ */
+const estimateIdleVersionFailureRatio = (total: RequestCounts, recent: RequestCounts, phi: number): number | null => {
+  const limit = computeFailureRatioUpperLimit(total, phi);
+  const isInIncident =
+    limit !== null && scorePoissonExcess(recent.failures, limit * recent.requests) >= MIN_LOG_ODDS_OF_INCIDENT;
+  return isInIncident ? computeFailureRatioUpperLimit(recent, phi) : limit;
 };
 
 /**

@@ -226,9 +226,15 @@ const findMeanOrTailSlowdown = (
   return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
 };
 
-/** True if the newest requests of the version under test are noticeably slower than the other version's. */
-export const isSlowNow = (spec: LatencySpec, { recent }: LatencyProfiles): boolean =>
-  findMeanOrTailSlowdown(spec, recent, buildSlowdownThreshold(spec, NO_REPAIRS)) !== null;
+/**
+ * True if the newest requests of the version under test look slower than the other version's. A mean of few requests
+ * need not be significant, because a warm-up that goes unnoticed would shorten the next release's.
+ */
+export const isSlowNow = (spec: LatencySpec, { recent }: LatencyProfiles): boolean => {
+  const threshold = buildSlowdownThreshold(spec, NO_REPAIRS);
+  const meanSlowdown = findMeanLatencySlowdown(recent, { ...threshold, needsSignificance: false }, false);
+  return (meanSlowdown ?? findMeanOrTailSlowdown(spec, recent, threshold)) !== null;
+};
 
 /**
  * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds. The report shows it regardless

@@ -1,6 +1,7 @@
 import type { PlannedProvider } from '../../model/buckets.ts';
 import { routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import type { Plan } from '../../model/plan.ts';
+import { isCanaryAnalysedAtFullLoad } from '../../model/serving.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**
@@ -29,7 +30,8 @@ export const getMaxMetricsBucketWaitPerStep = (plan: Plan): Ms =>
 
 /** Returns the extra time that waiting for bucket boundaries can add to the whole rollout. */
 export const getMaxMetricsBucketWaitPerRollout = (plan: Plan): Ms =>
-  getMaxMetricsBucketWaitPerStep(plan) * (plan.steps.length + (plan.abilities.allTraffic ? 2 : 0));
+  getMaxMetricsBucketWaitPerStep(plan) *
+  (plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) + (plan.abilities.allTraffic ? 2 : 0));
 
 type ProviderSettings = Omit<PlannedProvider, 'requests'>;
 

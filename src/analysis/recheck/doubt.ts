@@ -1,15 +1,16 @@
 // Decides whether a finding against the canary needs a recheck before it causes a rollback.
-import { LATENCY_SUM_KEY, type RouteCounts } from '../../model/readings.ts';
+import { LATENCY_SUM_KEY, REQUESTS_KEY, type RouteCounts } from '../../model/readings.ts';
 import type { Doubt, Recheck, Symptom } from '../../model/recheck.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { computePoissonLogLikelihoodRatio, scoreHigherRate } from '../comparison/poisson.ts';
 import {
+  computeObservedMs,
   computeServiceRequestRate,
   countAllRequests,
   countSymptom,
-  listScrapesSince,
   sumScrapeReadings,
+  sumServiceCounts,
   sumStableCounts,
 } from './symptom.ts';
 
@@ -74,8 +75,11 @@ export const getLastRecheckEnd = ({ rechecks }: Rollout): Ms => {
  * Returns how much of a symptom's count makes one independent event. A sum of latencies is not a count of events. It
  * varies as much as one, if the standard deviation of latency is twice its mean.
  */
-export const getSymptomEventSize = ({ countName }: Symptom, healthy: number): number =>
-  countName === LATENCY_SUM_KEY && healthy > 0 ? 4 * healthy : 1;
+const computeSymptomEventSize = (counts: RouteCounts, symptom: Symptom): number => {
+  if (symptom.countName !== LATENCY_SUM_KEY) return 1;
+  const mean = countSymptom(counts, symptom) / countSymptom(counts, { ...symptom, countName: REQUESTS_KEY });
+  return mean > 0 && Number.isFinite(mean) ? 4 * mean : 1;
+};
 
 /** A healthy level of 0 is raised, because one stray event at weight 0 would otherwise be infinite evidence. */
 export const getPositiveHealthyLevel = ({ healthy, degraded }: Doubt): number => Math.max(healthy, degraded / 20);
@@ -87,26 +91,32 @@ const computeSymptomLevel = (counts: RouteCounts, symptom: Symptom): number =>
 export const isSymptomExplained = (rollout: Rollout, metric: MetricState, symptom: Symptom): boolean => {
   const baseline = findExplainingRecheck(rollout, metric.name, symptom.signal)?.baseline?.counts;
   if (baseline === undefined) return false;
-  const eventSize = getSymptomEventSize(symptom, computeSymptomLevel(baseline, symptom));
+  const since = getLastRecheckEnd(rollout);
+  // Until every pod has been scraped again, the canary's scrapes would stand for the whole service.
+  if (computeObservedMs(metric, since, rollout.plan.timings.counterMs) === 0) return true;
+  const eventSize = computeSymptomEventSize(baseline, symptom);
   const toRate = (counts: RouteCounts) => ({
     events: countSymptom(counts, symptom) / eventSize,
     exposure: countAllRequests(counts),
   });
-  const current = sumScrapeReadings(listScrapesSince(metric, getLastRecheckEnd(rollout)));
+  const current = sumServiceCounts(metric, ({ from }) => from >= since);
   return scoreHigherRate(toRate(current), toRate(baseline), MIN_TOTAL_RISE) < MIN_LOG_ODDS_OF_GROWTH;
 };
 
 const measureSymptomLevels = ({ traffic, plan }: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
-  const scrapes = listScrapesSince(metric, 0);
+  const scrapes = Object.values(metric.recent?.readings ?? {}).flat();
   // A symptom at full load has only just begun, so older scrapes would dilute it.
   const newest = Math.max(0, ...scrapes.map(({ to }) => to));
   const since = traffic.wanted.canary === ALL_TRAFFIC ? newest - plan.timings.counterMs / 2 : 0;
   const recentStable = sumScrapeReadings(metric.recent?.readings.stable ?? []);
   const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
+  const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
+  const service = sumServiceCounts(metric, ({ to }) => to > since);
   return {
     ...symptom,
-    degraded: computeSymptomLevel(sumScrapeReadings(scrapes.filter(({ to }) => to > since)), symptom),
-    healthy: computeSymptomLevel(hasRecentStable ? recentStable : sumStableCounts(metric), symptom),
+    degraded: computeSymptomLevel(service, symptom),
+    healthy: computeSymptomLevel(stable, symptom),
+    eventSize: computeSymptomEventSize(stable, symptom),
   };
 };
 
@@ -116,7 +126,7 @@ const hasTotalRisen = ({ degraded, healthy }: Doubt): boolean => degraded > MIN_
 const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Doubt): boolean => {
   if (!hasTotalRisen(doubt)) return false;
   const requests = computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan) - plan.timings.counterMs);
-  const exposure = requests / getSymptomEventSize(doubt, doubt.healthy);
+  const exposure = requests / (doubt.eventSize ?? 1);
   const logOdds = computePoissonLogLikelihoodRatio(
     doubt.degraded * exposure,
     getPositiveHealthyLevel(doubt) * exposure,

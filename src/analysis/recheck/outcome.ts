@@ -2,14 +2,13 @@
 import type { Doubt, Recheck } from '../../model/recheck.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
-import { MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
-import { getPositiveHealthyLevel, getRecheckDurationMs, getSymptomEventSize } from './doubt.ts';
+import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';
 import {
+  computeObservedMs,
   computeServiceRequestRate,
   countAllRequests,
   countSymptom,
-  listScrapesSince,
-  sumScrapeReadings,
+  sumServiceCounts,
 } from './symptom.ts';
 
 /** A recheck ends early if the healthy level is more likely than the degraded one by this log-likelihood ratio. */
@@ -17,26 +16,13 @@ const MIN_LOG_ODDS_STOPPED = Math.log(1000);
 /** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
 
-/** Returns the time for which every scrape target has been observed since `since`. It is 0 until all were scraped. */
-const computeObservedMs = ({ recent }: MetricState, since: Ms, scrapeMs: Ms): Ms => {
-  const targets = Object.values(recent?.readings ?? {}).flatMap((readings) => [
-    ...Map.groupBy(readings, ({ pod }) => pod).values(),
-  ]);
-  const newest = Math.max(0, ...targets.map((scrapes) => scrapes.at(-1)?.to ?? 0));
-  const observedTimes = targets
-    .filter((scrapes) => newest - (scrapes.at(-1)?.to ?? 0) <= MAX_SCRAPE_INTERVALS_APART * scrapeMs)
-    .map((scrapes) => scrapes.reduce((sum, { from, to }) => sum + (from >= since ? to - from : 0), 0));
-  return observedTimes.length === 0 ? 0 : Math.min(...observedTimes);
-};
-
 /** Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time. */
 const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, observedMs: Ms): number => {
   const healthy = getPositiveHealthyLevel(doubt);
   const score = (count: number, exposure: number): number =>
-    (count * Math.log(doubt.degraded / healthy) - exposure * (doubt.degraded - healthy)) /
-    getSymptomEventSize(doubt, doubt.healthy);
+    (count * Math.log(doubt.degraded / healthy) - exposure * (doubt.degraded - healthy)) / (doubt.eventSize ?? 1);
   if (doubt.signal === 'unanswered') return score(computeServiceRequestRate(metric, since) * observedMs, observedMs);
-  const counts = sumScrapeReadings(listScrapesSince(metric, since));
+  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   return score(countSymptom(counts, doubt), countAllRequests(counts));
 };
 
@@ -66,7 +52,7 @@ export const findRecheckOutcome = (
   // The two levels of the request rate are close, so its recheck only asks which of them is nearer.
   const minScore = doubt.signal === 'unanswered' ? Number.MIN_VALUE : MIN_LOG_ODDS_CONTINUED;
   if (score < minScore || lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
-  const counts = sumScrapeReadings(listScrapesSince(metric, since));
+  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   const ms = countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since));
   return { outcome: 'continued', baseline: { counts, ms } };
 };

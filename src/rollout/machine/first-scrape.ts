@@ -44,11 +44,14 @@ export const describeMissingData = (rollout: Rollout): string | null =>
  * True if the version under test has been analysed on enough requests at this weight, in scrapes that reach `returnMs`
  * into it. With little traffic, it is enough that a whole scrape interval has been read since then.
  */
-const wasScrapedAtWeight = (rollout: Rollout, { recent, sampledAt }: MetricState, verifiedAt: Ms): boolean => {
+const wasScrapedAtWeight = (rollout: Rollout, { recent, sampledAt, streams }: MetricState, verifiedAt: Ms): boolean => {
   const { returnMs, counterMs } = rollout.plan.timings;
   const dueAt = verifiedAt + returnMs;
   if ((sampledAt ?? 0) >= dueAt + counterMs) return true;
-  const readings = recent?.readings[getVersionUnderTest(rollout)] ?? [];
+  const subject = getVersionUnderTest(rollout);
+  const readings = recent?.readings[subject] ?? [];
+  // A scrape only becomes evidence once the other version has been scraped too.
+  if (streams.some(({ evidence }) => evidence.subject.requests === 0)) return false;
   const requests = readings.reduce((sum, { from, to, requests }) => {
     const shareAtWeight = Math.max(0, to - Math.max(from, verifiedAt)) / Math.max(1, to - from);
     return sum + requests * shareAtWeight;

@@ -187,13 +187,16 @@ const NEW_WEIGHT_PERIOD_MS: Ms = 10_000;
  * The longest regular interval between two counter queries, so that a scrape is analysed soon even if scrapes are rare.
  */
 const MAX_QUERY_INTERVAL_MS: Ms = 5_000;
+/** A stage that only waits for the next scrape asks for it at least this often. */
+const MAX_QUERY_INTERVAL_FOR_SCRAPE_MS: Ms = 2_000;
 
 const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
   if (spec.kind === 'measured') return spec.everyMs;
   const { counterMs } = rollout.plan.timings;
   const sampleMs = Math.min(rollout.plan.timings.sampleMs, MAX_QUERY_INTERVAL_MS);
   const isNew = isWeightRecentlySet(rollout, now);
-  if (hasStageFlag(rollout.stage, 'awaitsScrape')) return Math.min(sampleMs, Math.max(500, counterMs / 2));
+  if (hasStageFlag(rollout.stage, 'awaitsScrape'))
+    return Math.min(sampleMs, MAX_QUERY_INTERVAL_FOR_SCRAPE_MS, Math.max(500, counterMs / 2));
   return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
 };
 

@@ -43,7 +43,7 @@ const FEW_STICKY_CLIENTS = {
   rps: 20,
   errorRate: 0.002,
   sessions: { gapSeconds: 1, seconds: 1_200, failing: 0.01, spread: 0.3 },
-  inputs: { sticky: 'true' },
+  inputs: { sticky: 'true', allow: 'sticky-untested-controller' },
 };
 
 export const MORE_SCENARIOS: readonly Scenario[] = [

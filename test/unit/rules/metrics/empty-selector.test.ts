@@ -294,15 +294,12 @@ describe('a `failures` selector checked against other series in the metrics prov
     },
   );
 
-  // Each selector's series are counted, and then read.
-  const isSelectorRead = (query: string): boolean => query.startsWith('count by (') || query.endsWith('[5m]');
-
   test('investigates an empty selector with a few count and topk queries, never all series', async () => {
     const { source, asked } = createInMemoryPrometheus(buildSamplesFromExposition(page));
 
     await source.check([buildQueryWithMatcher('status_code=~"5.."')], scrapeSignal);
 
-    const followUpQueries = asked.filter((query) => !isSelectorRead(query));
+    const followUpQueries = asked.filter((query) => !query.endsWith('[5m]'));
     expect(followUpQueries.length).toBeGreaterThan(0);
     expect(followUpQueries.length).toBeLessThan(10);
     expect(followUpQueries.filter((query) => !/^(count\(|topk\(\d+, )/.test(query))).toEqual([]);
@@ -314,7 +311,7 @@ describe('a `failures` selector checked against other series in the metrics prov
     );
 
     expect(await runQueryCheck(source, buildQueryWithMatcher('code=~"5.."'))).toEqual([]);
-    expect(asked.filter((query) => !isSelectorRead(query))).toEqual([]);
+    expect(asked).toHaveLength(2);
   });
 });
 
