@@ -5,7 +5,7 @@ import { isPresetCheckEnabled, type PresetFailureCause } from '../../model/signa
 import type { CountedSpec, LatencySpec } from '../../model/spec.ts';
 
 /** The part of an error metric's weight that each signal gets. The overall error rate keeps the rest. */
-const SIGNAL_WEIGHTS = { 'per-route': 0.06, 'client-errors': 0.06, unanswered: 0.08 } as const;
+const SIGNAL_WEIGHTS = { 'per-route': 0.2, 'client-errors': 0.06, unanswered: 0.08 } as const;
 type WeightedSignal = keyof typeof SIGNAL_WEIGHTS & PresetFailureCause;
 
 export interface SignalEvidence {
@@ -14,6 +14,8 @@ export interface SignalEvidence {
   readonly odds: number;
   /** The number of requests that the signal counts against the canary. */
   readonly failures: number;
+  /** True if the signal is undecided, and more time at the current weight will decide it. The weight is then held. */
+  readonly needsMoreTime?: boolean;
   /** The finding with its numbers, for the verdict. */
   readonly text: string;
   /** The symptom to assess. A signal that has measured the symptom's levels itself gives a `Doubt`. */

@@ -106,6 +106,10 @@ export const measureRoutedShare = (rollout: Rollout, metric: MetricState): numbe
 const MIN_HEALTHY_RESPONSE_RATE = 0.85;
 const MIN_LOG_ODDS_OF_SHORTFALL = Math.log(100);
 const MAX_LOG_ODDS = 27;
+/** With this log-likelihood ratio, the requests that the canary lacks count as having bypassed the route. */
+const MIN_LOG_ODDS_OF_BYPASS = Math.log(20);
+/** At a weight that yields less evidence, waiting would let more requests hang than moving to the next weight. */
+const MIN_LOG_ODDS_PER_MINUTE_TO_WAIT = 5;
 
 /** The responses of both versions in a period, and the requests that they would be if the canary's shortfall hangs. */
 interface ServiceTotal {
@@ -160,12 +164,25 @@ export const findUnansweredEvidence = (rollout: Rollout, metric: MetricState): S
   // Without a shortfall at the current weight, a recheck has nothing to observe.
   if (latest === undefined || latest.responses === 0 || latest.requests === latest.responses) return null;
   if (withoutCanary !== undefined) totals.push({ ...withoutCanary, responses: withoutCanary.requests });
-  const logOdds = scoreRequestsMissingFromTotal(totals) / (history?.dispersion ?? 1);
+  const dispersion = history?.dispersion ?? 1;
+  const logOdds = scoreRequestsMissingFromTotal(totals) / dispersion;
+  const requestsPerMinute = (60_000 * latest.requests) / latest.ms;
+  const missingShare = (rollout.traffic.wanted.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
+  const logOddsPerMinute =
+    scorePoissonShortfall((1 - missingShare) * requestsPerMinute, requestsPerMinute) / dispersion;
+  const cause =
+    logOdds < MIN_LOG_ODDS_OF_BYPASS
+      ? 'The others either hang or bypass the route'
+      : `The service's total fell too, so about ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`;
   return {
     cause: 'unanswered',
     odds: Math.exp(Math.min(MAX_LOG_ODDS, logOdds)),
+    needsMoreTime:
+      rollout.phase === 'progressing' &&
+      logOdds > -MIN_LOG_ODDS_OF_BYPASS &&
+      logOddsPerMinute >= MIN_LOG_ODDS_PER_MINUTE_TO_WAIT,
     failures: due - answered,
-    text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests, and the service's total fell too. About ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`,
+    text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
     symptom: {
       signal: 'unanswered',
       countName: REQUESTS_KEY,

@@ -44,6 +44,7 @@ export interface MetricInput {
 
 /** One of a preset's further signals, with its weight in the metric's evidence score. */
 export interface ScoredSignal extends Pick<SignalEvidence, 'cause' | 'odds' | 'text'> {
+  readonly needsMoreTime: boolean;
   readonly weight: number;
   readonly rollbackScore: number;
   readonly assessment: SymptomAssessment;

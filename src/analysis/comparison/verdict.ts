@@ -95,13 +95,11 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
       : undefined;
   const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
     calibration.part * unadjustedScore >= holdOdds;
-  // Evidence of hanging requests arrives late, because it needs a scrape of every pod. It holds the weight by itself.
-  const mayHang = ({ strongestSignal }: ScoredMetric): boolean =>
-    strongestSignal?.cause === 'unanswered' && strongestSignal.odds >= holdOdds;
+  const hasUndecidedSignal = ({ strongestSignal }: ScoredMetric): boolean => strongestSignal?.needsMoreTime === true;
   const suspectMetric =
     combinedScores.odds >= holdOdds
       ? findStrongestMetric(({ odds }) => odds)
-      : decidingMetrics.find((metric) => reliesOnAssumedBurstSize(metric) || mayHang(metric));
+      : decidingMetrics.find((metric) => reliesOnAssumedBurstSize(metric) || hasUndecidedSignal(metric));
   return scoredMetrics.map((metric): MetricVerdict => {
     if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
     const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
@@ -192,6 +190,8 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     strongestSignal !== undefined &&
     strongestSignal.odds >= judgement.holdOdds &&
     (mainScore <= 1 || strongestSignal.weight * strongestSignal.odds > mainScore);
+  const isErrorRateSuspect = mainScore >= judgement.holdOdds || obviousFailure !== null;
+  const undecidedSignal = isErrorRateSuspect ? undefined : signals.find(({ needsMoreTime }) => needsMoreTime);
   return {
     ...input,
     calibration,
@@ -208,7 +208,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     obviousFailure: isExcused ? null : obviousFailure,
     assessment,
     isMeanStrongest,
-    strongestSignal: isSignalStrongest ? strongestSignal : null,
+    strongestSignal: isSignalStrongest ? strongestSignal : (undecidedSignal ?? null),
     sharedCeilingStream,
     slowdown,
   };
@@ -237,7 +237,8 @@ const scoreSignals = (input: MetricInput, { minFailures }: PlannedAnalysis): rea
     const assessment = evidence === undefined || evidence.odds <= 1 ? CERTAIN : assessFinding(input, evidence.symptom);
     const odds = evidence === undefined || isExcusedAssessment(assessment) ? 1 : evidence.odds;
     const rollbackScore = (evidence?.failures ?? 0) >= minFailures ? odds : Math.min(1, odds);
-    return { cause, weight, odds, rollbackScore, assessment, text: evidence?.text ?? '' };
+    const { text = '', needsMoreTime = false } = evidence ?? {};
+    return { cause, weight, odds, rollbackScore, assessment, text, needsMoreTime };
   });
 
 /** The part of a latency metric's weight that the test of the mean gets. The histogram's bounds share the rest. */
