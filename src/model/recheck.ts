@@ -40,7 +40,7 @@ export const recheckSchema = z.object({
   restoredAt: instantSchema.nullable(),
   /**
    * If the symptom continued, the counts of both versions at weight 0, and the time that they cover. They are the
-   * service's level without the canary from then on.
+   * service's level without the canary, and become null again when the service falls below it.
    */
   baseline: z.object({ counts: z.record(z.string().max(300), z.number().finite()), ms: countSchema }).nullable(),
 });

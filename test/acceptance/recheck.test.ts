@@ -1,6 +1,7 @@
 // Tests the recheck, in which the weight goes to 0 to see whether a finding follows it.
 import { describe, expect, test } from 'vitest';
 import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../sandbox/app/release.ts';
+import type { Scenario } from '../sandbox/app/scenario.ts';
 import { getScenario, parseResultWithLastWeight } from './realistic-scenarios.ts';
 
 const RECHECK_LINE = /Rechecking at weight 0/;
@@ -49,6 +50,36 @@ describe('a finding that may have another cause', () => {
 
     expect(parseResultWithLastWeight(outcome)).toMatchObject({ status: 'rolled-back', weight: 50 });
     expect(countRechecks(outcome.run.stdout)).toBe(2);
+  });
+
+  test('rolls back a fault that a bot had hidden, once the bot has gone', async () => {
+    const scenario = getScenario('equal', {
+      client: { rps: 5, from: 10, seconds: 160, sticks: true, route: '/products', code: 404, ms: 5 },
+      change: ({ route }, { isNew, random }) =>
+        isNew && route === '/products' && random() < 0.15 ? { code: 404 } : null,
+    });
+
+    expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).status).toBe('rolled-back');
+  });
+
+  const bot = { rps: 5, from: 10, seconds: 3600, sticks: true, route: '/search', code: 404, ms: 5 };
+  test.each<[string, Partial<Scenario>]>([
+    ['a bot that leaves during a later step', { client: { ...bot, seconds: 200 } }],
+    ['a bot that causes two findings', { client: { ...bot, ms: 900 } }],
+    ['a bot with more requests than the weight explains', { client: { ...bot, rps: 15 } }],
+    [
+      'two short incidents, minutes apart',
+      {
+        rps: 20,
+        inputs: { weights: '20, 50', interval: '6m' },
+        change: (_, { seconds, random }) =>
+          seconds % 510 >= 90 && seconds % 510 < 135 && random() < 0.2 ? { code: 503 } : null,
+      },
+    ],
+  ])('promotes a good release beside %s', async (_, overrides) => {
+    const outcome = await runAppScenario(getScenario('equal', overrides), 2);
+
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
   });
 
   test.each([

@@ -1,3 +1,5 @@
+// Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
+
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { ComparisonState, OpenReading, RecentReadings } from '../../model/metric.ts';
 import type { ScrapeReading } from '../../model/readings.ts';
@@ -14,7 +16,6 @@ import { trackPodWarmUp } from '../service/warm-up.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
 import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from './evidence.ts';
 import { updateLatencyProfiles } from './latency-profiles.ts';
-// Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 import { scorePoissonExcess } from './poisson.ts';
 import { addStepResponses } from './responses.ts';
 import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';

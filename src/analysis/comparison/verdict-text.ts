@@ -313,7 +313,7 @@ export const buildHeldVerdict = (
   }
   const { rollbackOdds, minFailures } = context.judgement;
   const holdReason =
-    odds < rollbackOdds
+    odds < rollbackOdds || (metric.strongestSignal ?? metric).assessment.kind === 'unmeasured'
       ? `${describeWeightHold(metric, context)} while the evidence is inconclusive`
       : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
   // Possible hangs hold the weight on their own evidence, while the combined score is still low.

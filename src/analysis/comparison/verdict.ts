@@ -181,7 +181,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
   const capHoldScore = (odds: number): number => (isExcused || slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
   const capRollbackScore = (odds: number): number =>
-    !isExcused && (slowdown === null || slowdown.kind === 'lasting') ? odds : Math.min(1, odds);
+    canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting') ? odds : Math.min(1, odds);
   const signals = scoreSignals(input, judgement);
   const mainWeight = signals.reduce((rest, { weight }) => rest - weight, 1);
   const mainScore = mainWeight * capHoldScore(addMeanScore(streamsScore));
@@ -205,7 +205,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
       mainWeight * capRollbackScore(addMeanScore(computeWeightedMean(computeRollbackScore))),
     ),
     unadjustedScore: mainWeight * capHoldScore(computeWeightedMean(computeUnadjustedScore)),
-    obviousFailure: isExcused ? null : obviousFailure,
+    obviousFailure: canFailRollout(assessment) ? obviousFailure : null,
     assessment,
     isMeanStrongest,
     strongestSignal: isSignalStrongest ? strongestSignal : (undecidedSignal ?? null),
@@ -225,10 +225,12 @@ const assessFinding = ({ assessSymptom }: MetricInput, symptom: Symptom | Doubt)
 const assessSymptoms = (input: MetricInput, symptoms: readonly Symptom[]): SymptomAssessment => {
   const assessments = symptoms.map((symptom) => assessFinding(input, symptom));
   const findKind = (kind: SymptomAssessment['kind']) => assessments.find((assessment) => assessment.kind === kind);
-  return findKind('doubtful') ?? findKind('certain') ?? assessments[0] ?? CERTAIN;
+  return findKind('doubtful') ?? findKind('certain') ?? findKind('unmeasured') ?? assessments[0] ?? CERTAIN;
 };
 
 const isExcusedAssessment = ({ kind }: SymptomAssessment): boolean => kind === 'explained' || kind === 'too-small';
+
+const canFailRollout = ({ kind }: SymptomAssessment): boolean => kind === 'certain' || kind === 'doubtful';
 
 /** Scores a preset's further signals. One without evidence, or with an excuse, has at most the neutral score of 1. */
 const scoreSignals = (input: MetricInput, { minFailures }: PlannedAnalysis): readonly ScoredSignal[] =>
@@ -236,7 +238,8 @@ const scoreSignals = (input: MetricInput, { minFailures }: PlannedAnalysis): rea
     const evidence = input.signalEvidence?.find((signal) => signal.cause === cause);
     const assessment = evidence === undefined || evidence.odds <= 1 ? CERTAIN : assessFinding(input, evidence.symptom);
     const odds = evidence === undefined || isExcusedAssessment(assessment) ? 1 : evidence.odds;
-    const rollbackScore = (evidence?.failures ?? 0) >= minFailures ? odds : Math.min(1, odds);
+    const rollbackScore =
+      canFailRollout(assessment) && (evidence?.failures ?? 0) >= minFailures ? odds : Math.min(1, odds);
     const { text = '', needsMoreTime = false } = evidence ?? {};
     return { cause, weight, odds, rollbackScore, assessment, text, needsMoreTime };
   });

@@ -1,5 +1,5 @@
 // Decides whether a finding against the canary needs a recheck before it causes a rollback.
-import { LATENCY_SUM_KEY, REQUESTS_KEY, type RouteCounts } from '../../model/readings.ts';
+import { LATENCY_SUM_KEY, REQUESTS_KEY, type RouteCounts, type ScrapeReading } from '../../model/readings.ts';
 import type { Doubt, Recheck, Symptom } from '../../model/recheck.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
@@ -20,6 +20,8 @@ export type SymptomAssessment =
   | { readonly kind: 'doubtful'; readonly doubt: Doubt }
   /** The symptom continued in an earlier recheck, and has not grown since. */
   | { readonly kind: 'explained' }
+  /** The service has not been scraped since the last recheck, so the symptom can only hold the weight. */
+  | { readonly kind: 'unmeasured' }
   /** The symptom is too small a part of the service's total for a recheck. A fault grows with the next weight. */
   | { readonly kind: 'too-small' };
 
@@ -30,8 +32,8 @@ const MAX_RECHECK_MS: Ms = 2 * 60_000;
 const MIN_TOTAL_RISE = 1.2;
 /** With this expected log-likelihood ratio, a symptom that continues is recognised in about 19 of 20 rechecks. */
 const MIN_EXPECTED_LOG_ODDS = 10;
-/** After a symptom continued at weight 0, the service must exceed that level with this log-likelihood ratio. */
-const MIN_LOG_ODDS_OF_GROWTH = Math.log(100);
+/** After a symptom continued at weight 0, the service must leave that level with this log-likelihood ratio. */
+const MIN_LOG_ODDS_OF_CHANGE = Math.log(100);
 /** With fewer recent requests, stable's healthy level is taken from the whole rollout. */
 const MIN_RECENT_STABLE_REQUESTS = 100;
 
@@ -71,6 +73,9 @@ export const getLastRecheckEnd = ({ rechecks }: Rollout): Ms => {
   return recheck === undefined ? 0 : (recheck.restoredAt ?? Number.POSITIVE_INFINITY);
 };
 
+const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean =>
+  computeObservedMs(metric, getLastRecheckEnd(rollout), rollout.plan.timings.counterMs) > 0;
+
 /**
  * Returns how much of a symptom's count makes one independent event. A sum of latencies is not a count of events. It
  * varies as much as one, if the standard deviation of latency is twice its mean.
@@ -87,31 +92,48 @@ export const getPositiveHealthyLevel = ({ healthy, degraded }: Doubt): number =>
 const computeSymptomLevel = (counts: RouteCounts, symptom: Symptom): number =>
   countSymptom(counts, symptom) / Math.max(1, countAllRequests(counts));
 
-/** True if an earlier recheck showed that the service has this much of the symptom without the canary. */
-export const isSymptomExplained = (rollout: Rollout, metric: MetricState, symptom: Symptom): boolean => {
-  const baseline = findExplainingRecheck(rollout, metric.name, symptom.signal)?.baseline?.counts;
-  if (baseline === undefined) return false;
+/**
+ * Returns a symptom's rate in the service during a recheck and since then. Returns null until every pod has been scraped
+ * again, because the canary's scrapes would stand for the whole service.
+ */
+const compareWithRecheck = (rollout: Rollout, metric: MetricState, symptom: Symptom, baseline: RouteCounts) => {
   const since = getLastRecheckEnd(rollout);
-  // Until every pod has been scraped again, the canary's scrapes would stand for the whole service.
-  if (computeObservedMs(metric, since, rollout.plan.timings.counterMs) === 0) return true;
+  if (!wasScrapedSinceRecheck(rollout, metric)) return null;
   const eventSize = computeSymptomEventSize(baseline, symptom);
   const toRate = (counts: RouteCounts) => ({
     events: countSymptom(counts, symptom) / eventSize,
     exposure: countAllRequests(counts),
   });
-  const current = sumServiceCounts(metric, ({ from }) => from >= since);
-  return scoreHigherRate(toRate(current), toRate(baseline), MIN_TOTAL_RISE) < MIN_LOG_ODDS_OF_GROWTH;
+  return { before: toRate(baseline), current: toRate(sumServiceCounts(metric, ({ from }) => from >= since)) };
 };
 
-const measureSymptomLevels = ({ traffic, plan }: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
+/** True if an earlier recheck showed that the service has this much of the symptom without the canary. */
+export const isSymptomExplained = (rollout: Rollout, metric: MetricState, symptom: Symptom): boolean => {
+  const baseline = findExplainingRecheck(rollout, metric.name, symptom.signal)?.baseline?.counts;
+  if (baseline === undefined) return false;
+  const rates = compareWithRecheck(rollout, metric, symptom, baseline);
+  return rates === null || scoreHigherRate(rates.current, rates.before, MIN_TOTAL_RISE) < MIN_LOG_ODDS_OF_CHANGE;
+};
+
+/** True if the client or incident that a recheck found has gone, so that it no longer explains anything. */
+export const hasOtherCauseEnded = (rollout: Rollout, metric: MetricState, { doubt, baseline }: Recheck): boolean => {
+  if (baseline === null || doubt.signal === 'unanswered') return false;
+  const rates = compareWithRecheck(rollout, metric, doubt, baseline.counts);
+  return rates !== null && scoreHigherRate(rates.before, rates.current, MIN_TOTAL_RISE) >= MIN_LOG_ODDS_OF_CHANGE;
+};
+
+const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
+  const { traffic, plan } = rollout;
+  // During a recheck, stable also had the canary's clients.
+  const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
   const scrapes = Object.values(metric.recent?.readings ?? {}).flat();
   // A symptom at full load has only just begun, so older scrapes would dilute it.
   const newest = Math.max(0, ...scrapes.map(({ to }) => to));
   const since = traffic.wanted.canary === ALL_TRAFFIC ? newest - plan.timings.counterMs / 2 : 0;
-  const recentStable = sumScrapeReadings(metric.recent?.readings.stable ?? []);
+  const recentStable = sumScrapeReadings(metric.recent?.readings.stable.filter(isAfterRecheck) ?? []);
   const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
   const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
-  const service = sumServiceCounts(metric, ({ to }) => to > since);
+  const service = sumServiceCounts(metric, (scrape) => scrape.to > since && isAfterRecheck(scrape));
   return {
     ...symptom,
     degraded: computeSymptomLevel(service, symptom),
@@ -144,6 +166,7 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const isSticky = plan.target.sticky !== undefined;
   if (symptom.signal === 'errors' && !isSticky && traffic.wanted.canary < ALL_TRAFFIC) return { kind: 'certain' };
+  if (rollout.rechecks !== undefined && !wasScrapedSinceRecheck(rollout, metric)) return { kind: 'unmeasured' };
   const doubt = measureSymptomLevels(rollout, metric, symptom);
   if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
   // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.

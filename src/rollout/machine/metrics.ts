@@ -21,6 +21,7 @@ import {
   markMetricWithoutData,
   type SampleLookup,
 } from '../../analysis/metric-state.ts';
+import { withoutExpiredRecheckBaselines } from '../../analysis/recheck/expiry.ts';
 import { withLearnedDispersion } from '../../analysis/service/dispersion-learning.ts';
 import { withMeasuredServiceProfile } from '../../analysis/service/profile.ts';
 import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/thresholds/query-range.ts';
@@ -83,6 +84,7 @@ export const recordMetricSamples = (
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
   const podsWithDecreasedCounters = results.flatMap(({ dropped }) => dropped);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
+  if (rollout.phase !== 'rolling-back') updatedRollout = withoutExpiredRecheckBaselines(updatedRollout);
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );

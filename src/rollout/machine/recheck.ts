@@ -37,14 +37,28 @@ export const findBlockedRecheckReason = ({ stage, rechecks }: Rollout): Reason |
   return isBlocked ? (rechecks?.at(-1)?.reason ?? null) : null;
 };
 
+/** An overload returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
+const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;
+
 /**
  * True if the recheck shows that the new version is the cause. If both versions were degraded, an incident may have
  * ended by chance. The service must then get worse with the weight, and recover without it, a second time.
  */
-const isNewVersionAtFault = ({ doubt, outcome }: Recheck, earlierRechecks: readonly Recheck[]): boolean =>
-  outcome === 'stopped' &&
-  (doubt.signal !== 'overload' ||
-    earlierRechecks.some((earlier) => earlier.doubt.signal === 'overload' && earlier.outcome === 'stopped'));
+const isNewVersionAtFault = ({ plan }: Rollout, recheck: Recheck, previous: Recheck | undefined): boolean => {
+  if (recheck.outcome !== 'stopped') return false;
+  if (recheck.doubt.signal !== 'overload') return true;
+  if (previous?.doubt.signal !== 'overload' || previous.outcome !== 'stopped') return false;
+  return recheck.since - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterMs;
+};
+
+/** Returns the rollout at the start of the last step that had its weight, even if the next was about to begin. */
+const restartLatestStep = (rollout: Rollout): Rollout => {
+  const step = rollout.steps.length - 1;
+  const steps = rollout.steps.map((record, index) =>
+    index === step ? { ...record, heldMs: 0, endedAt: null, verdict: 'running' as const } : record,
+  );
+  return { ...rollout, step, steps };
+};
 
 const describeConfirmedFinding = ({ doubt, reason }: Recheck): string =>
   doubt.signal === 'overload'
@@ -62,15 +76,14 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   if (recheck === null) return rollout;
   const earlierRechecks = rollout.rechecks?.slice(0, -1) ?? [];
   const finished = { ...rollout, rechecks: [...earlierRechecks, recheck] };
-  if (isNewVersionAtFault(recheck, earlierRechecks))
+  if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1)))
     return rollBackOrHalt(finished, { ...recheck.reason, text: describeConfirmedFinding(recheck) }, now);
 
   const restarted: Rollout = {
     ...finished,
     warnings: [...rollout.warnings, describeDismissedFinding(recheck)],
     metrics: rollout.metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })),
-    steps: rollout.steps.map((step) => (step.endedAt === null ? { ...step, heldMs: 0 } : step)),
   };
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
-  return enterStageByName(restarted, isTrafficSplitByRouter(rollout) ? 'scale' : 'shift', now);
+  return enterStageByName(restartLatestStep(restarted), isTrafficSplitByRouter(rollout) ? 'scale' : 'shift', now);
 };

@@ -1,3 +1,4 @@
+import { getLastRecheckEnd } from '../../analysis/recheck/doubt.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import { LOGS_METRIC_NAME } from '../../model/logs.ts';
 import type { PlannedStep } from '../../model/plan.ts';
@@ -210,6 +211,8 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
     ([, a], [, b]) => Number(a.verdict.doubt !== undefined) - Number(b.verdict.doubt !== undefined),
   );
   for (const [spec, state] of metrics) {
+    // A doubt can only be rechecked once the canary has its weight back from the previous recheck.
+    if (state.verdict.doubt !== undefined && getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY) continue;
     if (state.verdict.kind === 'failed') {
       const { explanation, cause } = state.verdict;
       const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';

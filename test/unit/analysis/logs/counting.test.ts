@@ -85,4 +85,9 @@ test.each([
   ['Authorization: Bearer abcdef', 'Authorization: ***'],
   ['key aB3xK9mQ2vL7pR4tZ8wY1n rejected', 'key *** rejected'],
   ['trace 4bf92f3577b34da6a3ce929d0e0e4736 failed', 'trace 4bf92f3577b34da6a3ce929d0e0e4736 failed'],
+  ['Authorization: Token abc123', 'Authorization: ***'],
+  ['map[Authorization:[Basic YWRt] Host:[a]]', 'map[Authorization:[***] Host:[a]]'],
+  ['{"X-Api-Key":["abc123"]}', '{"X-Api-Key":[***]}'],
+  ['Cookie: theme=dark; sessionid=abc123', 'Cookie: ***'],
+  ['{"password"=>"hunter22"}', '{"password"=>***}'],
 ])('shows the log line %j as %j', (line, shown) => expect(hideSecretsInLogLine(line)).toBe(shown));
