@@ -142,11 +142,7 @@ export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => 
 export const findNextStageDefinition = (rollout: Rollout): StageDefinition | null => {
   const definitions = STAGES_BY_PHASE[rollout.phase];
   const index = definitions.findIndex(({ name }) => name === rollout.stage.name);
-  return (
-    definitions
-      .slice(index + 1)
-      .find((definition) => isNextInSequence(definition, rollout)) ?? null
-  );
+  return definitions.slice(index + 1).find((definition) => isNextInSequence(definition, rollout)) ?? null;
 };
 
 export const enterStageByName = (rollout: Rollout, name: StageName, now: Ms): Rollout => {

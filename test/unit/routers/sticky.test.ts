@@ -116,7 +116,9 @@ describe('sticky sessions on an HTTPRoute', () => {
     const snapshot = at(buildStickyTraffic(500), { ...buildStickyTraffic(2_000), stickyRound: 1 });
 
     expect(spec(snapshot)['rules']).toMatchObject([
-      { backendRefs: [{ filters: [buildSetCookieFilter('stable-r1')] }, { filters: [buildSetCookieFilter('canary')] }] },
+      {
+        backendRefs: [{ filters: [buildSetCookieFilter('stable-r1')] }, { filters: [buildSetCookieFilter('canary')] }],
+      },
       buildCookieRule('canary', 'checkout-canary'),
       buildCookieRule('stable-r1', 'checkout'),
     ]);
