@@ -108,8 +108,11 @@ const MIN_LOG_ODDS_OF_SHORTFALL = Math.log(100);
 const MAX_LOG_ODDS = 27;
 /** With this log-likelihood ratio, the requests that the canary lacks count as having bypassed the route. */
 const MIN_LOG_ODDS_OF_BYPASS = Math.log(20);
-/** At a weight that yields less evidence, waiting would let more requests hang than moving to the next weight. */
-const MIN_LOG_ODDS_PER_MINUTE_TO_WAIT = 5;
+/**
+ * At a weight that yields less evidence, a drift of the traffic could pass for hangs, and a recheck could not tell them
+ * apart. The test then waits for a higher weight.
+ */
+const MIN_LOG_ODDS_PER_MINUTE = 5;
 
 /** The responses of both versions in a period, and the requests that they would be if the canary's shortfall hangs. */
 interface ServiceTotal {
@@ -170,6 +173,7 @@ export const findUnansweredEvidence = (rollout: Rollout, metric: MetricState): S
   const missingShare = (rollout.traffic.wanted.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
   const logOddsPerMinute =
     scorePoissonShortfall((1 - missingShare) * requestsPerMinute, requestsPerMinute) / dispersion;
+  if (logOddsPerMinute < MIN_LOG_ODDS_PER_MINUTE) return null;
   const cause =
     logOdds < MIN_LOG_ODDS_OF_BYPASS
       ? 'The others either hang or bypass the route'
@@ -177,10 +181,7 @@ export const findUnansweredEvidence = (rollout: Rollout, metric: MetricState): S
   return {
     cause: 'unanswered',
     odds: Math.exp(Math.min(MAX_LOG_ODDS, logOdds)),
-    needsMoreTime:
-      rollout.phase === 'progressing' &&
-      logOdds > -MIN_LOG_ODDS_OF_BYPASS &&
-      logOddsPerMinute >= MIN_LOG_ODDS_PER_MINUTE_TO_WAIT,
+    needsMoreTime: rollout.phase === 'progressing' && logOdds > -MIN_LOG_ODDS_OF_BYPASS,
     failures: due - answered,
     text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
     symptom: {

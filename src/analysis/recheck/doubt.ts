@@ -30,6 +30,8 @@ const MAX_RECHECKS = 5;
 const MAX_RECHECK_MS: Ms = 2 * 60_000;
 /** A smaller rise of the service's total could also be the normal drift of real traffic. */
 const MIN_TOTAL_RISE = 1.2;
+/** A client that has only just begun hardly shows in the total yet. A recheck then looks for at least this rise. */
+const MIN_RECHECKED_RISE = 1.5;
 /** With this expected log-likelihood ratio, a symptom that continues is recognised in about 19 of 20 rechecks. */
 const MIN_EXPECTED_LOG_ODDS = 10;
 /** After a symptom continued at weight 0, the service must leave that level with this log-likelihood ratio. */
@@ -173,6 +175,9 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   if (traffic.wanted.canary === ALL_TRAFFIC && plan.target.selectors === undefined && !hasTotalRisen(doubt))
     return { kind: 'too-small' };
   // A single client often causes 3xx and 4xx responses, and with `sticky` any symptom. Those wait for a higher weight.
-  const mayWait = (isSticky || symptom.signal === 'client-errors') && step < plan.steps.length - 1;
-  return mayWait ? { kind: 'too-small' } : { kind: 'certain' };
+  if (!isSticky && symptom.signal !== 'client-errors') return { kind: 'certain' };
+  if (step < plan.steps.length - 1) return { kind: 'too-small' };
+  // In the last step, a recheck that may show too little is still better than none.
+  const degraded = Math.max(doubt.degraded, MIN_RECHECKED_RISE * doubt.healthy);
+  return degraded > 0 ? { kind: 'doubtful', doubt: { ...doubt, degraded } } : { kind: 'certain' };
 };

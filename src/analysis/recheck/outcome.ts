@@ -15,6 +15,7 @@ import {
 const MIN_LOG_ODDS_STOPPED = Math.log(1000);
 /** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
+const MIN_LOG_ODDS_RATE_RECOVERED = Math.log(5);
 
 /** Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time. */
 const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, observedMs: Ms): number => {
@@ -49,8 +50,8 @@ export const findRecheckOutcome = (
   if (score <= -MIN_LOG_ODDS_STOPPED) return stopped;
   if (now - since < durationMs) return null;
   const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
-  // The two levels of the request rate are close, so its recheck only asks which of them is nearer.
-  const minScore = doubt.signal === 'unanswered' ? Number.MIN_VALUE : MIN_LOG_ODDS_CONTINUED;
+  // The request rate also drifts by itself, so it must clearly recover to count against the canary.
+  const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
   if (score < minScore || lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
   const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   const ms = countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since));
