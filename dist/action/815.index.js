@@ -15,8 +15,8 @@ __webpack_require__.d(__webpack_exports__, {
 
 // EXTERNAL MODULE: external "node:path"
 var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/config/read.js + 66 modules
-var read = __webpack_require__(10996);
+// EXTERNAL MODULE: ./lib/config/read.js + 67 modules
+var read = __webpack_require__(12500);
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/config/text/tree.js

@@ -5,18 +5,26 @@ import type { Sample } from '../model/sample.ts';
 import { hasStageFlag } from '../model/stage-flags.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
-import { isVersionWithoutUsers, withoutDuplicateScrapes } from './baseline.ts';
-import { compareCanaryAndStableScrapes, type ScrapedReadings, withoutProvisionalEvidence } from './comparing.ts';
+import { isVersionWithoutUsers, withoutDuplicateScrapes } from './comparison/baseline.ts';
+import {
+  compareCanaryAndStableScrapes,
+  type ScrapedReadings,
+  withoutProvisionalEvidence,
+} from './comparison/comparing.ts';
+import { addRequestCounts } from './comparison/evidence.ts';
+import { type EvidenceSpec, getMetricCalibration } from './comparison/verdict.ts';
 import {
   type CountingOptions,
   countVersionRequests,
   findStableUpdateWindow,
   type PollCounts,
   sumScrapedRequestsAndFailures,
-} from './counting.ts';
-import { countScrapesPerPod } from './direct-scrape.ts';
-import { addRequestCounts } from './evidence.ts';
-import type { CountingGap } from './increments.ts';
+} from './counting/counting.ts';
+import { countScrapesPerPod } from './counting/direct-scrape.ts';
+import type { CountingGap } from './counting/increments.ts';
+import { buildNewSeriesOptions, buildUpdatedStableSeriesOptions, withAppPodNames } from './counting/new-series.ts';
+import { findNonCounterSelectorKey } from './counting/no-counter.ts';
+import { countStepTraffic } from './counting/step-traffic.ts';
 import {
   describeUnusableSample,
   getVersionUnderTest,
@@ -25,17 +33,13 @@ import {
   type SampleLookup,
   withoutEvidence,
 } from './metric-state.ts';
-import { buildNewSeriesOptions, withAppPodNames } from './new-series.ts';
-import { findNonCounterSelectorKey } from './no-counter.ts';
+import { trackSharedDegradation } from './recheck/overload.ts';
 import {
   addReferenceCountsToDispersionEstimate,
   createDispersionState,
   type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
-} from './overdispersion.ts';
-import { trackSharedDegradation } from './overload.ts';
-import { countStepTraffic } from './step-traffic.ts';
-import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+} from './service/overdispersion.ts';
 
 const MAX_TRACKED_PODS = 50;
 /** Pod names are truncated to this length, because they come from an untrusted metric label. */
@@ -138,10 +142,11 @@ const buildCountingOptions = (
     // requests.
     bornAfter: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
     ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: getSample('stable'), since, signals })),
+    ...(version === 'stable' && buildUpdatedStableSeriesOptions(rollout, metric, { since, signals })),
     ...(spec.store === undefined && { analysedSince: getAnalysisStartTime(rollout, since) }),
     signals,
     checks: isScrapedCanary && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
-    update: findStableUpdateWindow(rollout, version),
+    update: findStableUpdateWindow(rollout, metric, version),
     podStatus: observation?.[version] ?? null,
     podStatusAt: observation?.at ?? 0,
     ...buildTimeBucketCountingOptions(rollout, metric, version),
@@ -245,7 +250,8 @@ const describeMissingCounters = (
   if (!bounds.includes(Number.POSITIVE_INFINITY)) return `no bucket with le="+Inf" from the ${version}`;
   if (spec.bound !== null && !bounds.includes(spec.bound))
     return `no bucket with le="${spec.bound}" from the ${version}`;
-  return bounds.some(Number.isFinite) ? null : `only the +Inf bucket from the ${version}`;
+  const hasMeanLatency = (sample.sums ?? []).length > 0;
+  return bounds.some(Number.isFinite) || hasMeanLatency ? null : `only the +Inf bucket from the ${version}`;
 };
 
 const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: PollCounts): MetricState => ({
@@ -426,13 +432,19 @@ const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, sha
   return Math.max(stable + canary, stableShare > 0 ? stable / stableShare : 0);
 };
 
+/** With `sticky`, only new clients reach the canary. A service with few clients may have none in a step. */
+const isCanaryTrafficUnpredictable = ({ plan }: Rollout, { subject }: MetricState): boolean =>
+  plan.target.sticky !== undefined && plan.judgement.carriesOver === true && subject === 'canary';
+
 /** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
 export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
   const { judgement, steps } = rollout.plan;
   const step = steps[Math.min(rollout.step, rollout.steps.length - 1)];
   const rate =
     judgement.carriesOver === true && metric.subject === 'canary' ? estimateTotalRequestRate(rollout, metric) : null;
-  if (rate === null || step === undefined || step.weight === 0) return false;
+  if (step === undefined || step.weight === 0) return false;
+  if (isCanaryTrafficUnpredictable(rollout, metric)) return true;
+  if (rate === null) return false;
   return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MIN_REQUESTS_MARGIN * judgement.minRequests;
 };
 
@@ -440,7 +452,7 @@ export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean
 const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): boolean => {
   if (metric.total.canary.requests > 0) return false;
   // With `route: selector`, a separate check limits how long the canary may go without requests.
-  if (rollout.plan.target.selectors !== undefined) return true;
+  if (rollout.plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(rollout, metric)) return true;
   if (!isLowTrafficStep(rollout, metric)) return false;
   const weightedMs = rollout.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
   return (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs < rollout.plan.judgement.minRequests;

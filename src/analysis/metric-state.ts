@@ -3,8 +3,8 @@ import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../mod
 import type { Sample } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { NO_EVIDENCE } from './evidence.ts';
-import { getMetricCalibration } from './verdict.ts';
+import { NO_EVIDENCE } from './comparison/evidence.ts';
+import { getMetricCalibration } from './comparison/verdict.ts';
 
 export const NO_REQUEST_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };
@@ -59,15 +59,16 @@ const resetSequentialTestEvidence = ({ bound, total, clumps }: EvidenceStream): 
 });
 
 /**
- * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and a threshold
- * metric has none.
+ * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and so has a
+ * latency metric without buckets, whose means are compared. A threshold metric has none.
  */
 export const listAnalysedLatencyBounds = (
   spec: MetricSpec,
   judgement: Rollout['plan']['judgement'],
 ): readonly (number | null)[] => {
   if (spec.kind === 'measured') return [];
-  return spec.kind === 'counted' ? [null] : getMetricCalibration(judgement, spec.name).bounds;
+  const { bounds } = getMetricCalibration(judgement, spec.name);
+  return spec.kind === 'counted' || bounds.length === 0 ? [null] : bounds;
 };
 
 /**

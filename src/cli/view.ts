@@ -10,7 +10,12 @@ import { buildControlCommandHeadline, isRolloutOrphaned } from '../report/overvi
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { formatLatencyQuantile } from '../report/responses.ts';
 import { renderRolloutNameAndVersionsLine } from '../report/sections.ts';
-import { formatCohortOrMirrorSuffix, getLatestStepRecord, getNewVersionTrafficShare } from '../report/subject.ts';
+import {
+  formatCohortOrMirrorSuffix,
+  getLatestStepRecord,
+  getNewVersionTrafficShare,
+  listMetricColumns,
+} from '../report/subject.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
@@ -86,7 +91,7 @@ const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
   const shortName = toSafeSingleLine(name, MAX_NAME_LENGTH);
   if (spec?.kind !== 'latency') return toSafeSingleLine(shortName);
   const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
-  const boundText = bound === null ? '(slow)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
+  const boundText = bound === null ? '(mean)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
   return toSafeSingleLine(`${shortName} ${boundText}`);
 };
 
@@ -95,7 +100,7 @@ const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
  * names.
  */
 const buildMetricRows = (rollout: Rollout): readonly TableRow[] =>
-  rollout.plan.metrics.map(({ name }) => {
+  listMetricColumns(rollout).map(({ name }) => {
     const metric = getLatestStepRecord(rollout)?.metrics.find((candidate) => candidate.name === name);
     const values = VERSIONS.map((version) =>
       metric === undefined ? UNKNOWN_VALUE : toSafeSingleLine(formatMetricCell(metric, version)),

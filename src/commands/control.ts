@@ -1,6 +1,6 @@
 // Implements the commands `pause`, `resume`, `promote` and `abort`.
 
-import { describeMissingProviderInputs } from '../analysis/providers/planned-buckets.ts';
+import { describeMissingProviderInputs } from '../analysis/counting/planned-buckets.ts';
 import {
   appendWorkflowStepToCommandId,
   type CommandName,

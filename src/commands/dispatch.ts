@@ -154,8 +154,14 @@ const runReleaseRequiringFlaggerOrArgo = async (
  * Logs the `metrics-not-configured` warning. It is held back until it is known that neither Flagger nor Argo Rollouts
  * runs the release, because they do their own analysis.
  */
-const warnIfNoMetrics = (host: Host, { metrics, load, surroundings }: Spec): void => {
-  if (metrics.length > 0 || load || isListedInAllowInput('metrics-not-configured', surroundings.allow)) return;
+const warnIfNoMetrics = (host: Host, { metrics, judgement, load, surroundings }: Spec): void => {
+  if (
+    metrics.length > 0 ||
+    judgement.logs ||
+    load ||
+    isListedInAllowInput('metrics-not-configured', surroundings.allow)
+  )
+    return;
   host.log.warning(NO_METRICS_WARNING_TEXT);
 };
 

@@ -3,6 +3,7 @@
 import type { ProviderSpec } from '../model/providers-spec.ts';
 import type { ConfiguredMetric, ImageChange, RouteChoice, Spec, StepSpec } from '../model/spec.ts';
 import { readAnalysisSpec } from './metrics/analysis.ts';
+import { moveLogsPresetToAnalysis } from './metrics/logs-preset.ts';
 import { readMetricList } from './metrics/metrics.ts';
 import { movePodsPresetToAnalysis } from './metrics/pods-preset.ts';
 import {
@@ -128,7 +129,7 @@ const readAnalysisInputs = (
 ): Pick<ParsedInputs, 'metrics' | 'store' | 'judgement'> => {
   const { metrics, store } = readMetricsAndProvider(withDefaultRule('invalid-metric', reader), catalog);
   const judgement = readAnalysisSpec(withDefaultRule('invalid-analysis', reader));
-  return movePodsPresetToAnalysis({ metrics, store, judgement });
+  return moveLogsPresetToAnalysis(movePodsPresetToAnalysis({ metrics, store, judgement }));
 };
 
 /**

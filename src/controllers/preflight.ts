@@ -65,6 +65,11 @@ const checkControllerCompatibility = (
     findings.push(createFinding('controller-pods-preset', 'metrics', message, 'Remove `preset: pods`'));
   }
 
+  if (spec.judgement.logs !== undefined) {
+    const message = `${snapshot.controller.title} runs the release of ${where}, where \`preset: logs\` is not supported`;
+    findings.push(createFinding('controller-logs-preset', 'metrics', message, 'Remove `preset: logs`'));
+  }
+
   const previousNote = readControllerReleaseNote(snapshot.object);
   // If this action paused the previous release, that pause is lifted when the new release starts. A pause set by a user
   // or another tool is never lifted, so it blocks the new release.

@@ -1,4 +1,4 @@
-import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../analysis/verdict.ts';
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../analysis/comparison/verdict.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { WriteRequest } from '../kube/objects/objects.ts';
 import { type CommandName, ROLLOUT_COMMANDS } from '../model/command.ts';

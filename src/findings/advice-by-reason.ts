@@ -1,5 +1,4 @@
 import type { Reason, ReasonCode } from '../model/reason.ts';
-import type { PresetFailureCause } from '../model/signals.ts';
 import { type AdviceParts, splitAdviceIntoTextAndSnippet } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 
@@ -72,7 +71,8 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'internal-error': 'Please report it, with the log of this job',
 };
 
-const NEXT_STEP_BY_CAUSE: Readonly<Record<PresetFailureCause, string | null>> = {
+const NEXT_STEP_BY_CAUSE: Readonly<Record<NonNullable<Reason['cause']>, string | null>> = {
+  'oom-killed': "Reduce the new version's memory use or raise the container's memory limit, and release again",
   'client-errors':
     'Fix the new version and release it. If the new statuses are intended, such as a login or a redirect, add `client-errors: false` to the preset for this release',
   unanswered: "Look for a deadlock or an exhausted connection pool in the canary's logs, and release the fixed version",
@@ -84,10 +84,10 @@ const NEXT_STEP_BY_CAUSE: Readonly<Record<PresetFailureCause, string | null>> = 
 };
 
 /**
- * The advice after a rollback caused by the `load` input's generated requests. Each key is a reason code, a space, and
+ * The advice after a rollback caused by the `load` input or by `preset: logs`. Each key is a reason code, a space, and
  * the name of the failed metric.
  */
-const NEXT_STEP_BY_LOAD_METRIC: ReadonlyMap<string, string> = new Map([
+const NEXT_STEP_BY_METRIC: ReadonlyMap<string, string> = new Map([
   [
     'metric-no-data load: errors',
     'Check that the requests in `load` succeed and can reach the pods (`command: plan` tries them on stable), and release again',
@@ -100,6 +100,14 @@ const NEXT_STEP_BY_LOAD_METRIC: ReadonlyMap<string, string> = new Map([
     'metric-failed load: latency',
     'Fix the new version and release it. If the latency is acceptable, set `latency: false` for that request',
   ],
+  [
+    'metric-failed log errors',
+    'Fix the errors that the canary logged, and release again. If they are harmless, log them as warnings',
+  ],
+  [
+    'metric-no-data log errors',
+    'Check that both versions have pods that stay ready and that `kubectl logs` works for them, and release again',
+  ],
 ]);
 
 /**
@@ -107,9 +115,7 @@ const NEXT_STEP_BY_LOAD_METRIC: ReadonlyMap<string, string> = new Map([
  * the reason code.
  */
 export const getNextStepAfterRollback = ({ code, cause, metric }: Reason): string | null =>
-  (cause && NEXT_STEP_BY_CAUSE[cause]) ??
-  NEXT_STEP_BY_LOAD_METRIC.get(`${code} ${metric}`) ??
-  getNextStepForReason(code);
+  (cause && NEXT_STEP_BY_CAUSE[cause]) ?? NEXT_STEP_BY_METRIC.get(`${code} ${metric}`) ?? getNextStepForReason(code);
 
 /** Every rollback report links to this documentation page. */
 export const ROLLBACK_DOCS_PAGE = 'docs/operate/rolled-back.md';

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Ms, VersionRole } from '../util/units.ts';
 import type { ScrapeReading } from './readings.ts';
+import { doubtSchema } from './recheck.ts';
 import {
   buildPerVersionSchema,
   countSchema,
@@ -167,6 +168,8 @@ export const verdictSchema = z.object({
    * any other verdict, including a `held` from such a check.
    */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
+  /** Set if a `failed` verdict may have another cause than the new version. It is then rechecked before a rollback. */
+  doubt: doubtSchema.exactOptional(),
 });
 /** One metric's verdict on the data of a step. */
 export type MetricVerdict = Infer<typeof verdictSchema>;
@@ -174,7 +177,7 @@ export type MetricVerdict = Infer<typeof verdictSchema>;
 const streamSchema = z.object({
   /**
    * The latency above which a request counts as slow, in the histogram's unit. It is null if failed requests are
-   * counted instead of slow ones.
+   * counted instead of slow ones, and for a latency metric without buckets.
    */
   bound: z.number().finite().nullable(),
   /**
@@ -223,11 +226,6 @@ const indexSchema = z.number().int().min(0);
 
 const stepResponsesSchema = z.object({
   step: indexSchema,
-  /**
-   * For each canary pod or other scrape target, the length of the period in which its requests were counted. Only the
-   * few longest periods are kept.
-   */
-  msByPod: routeCountsSchema,
   canary: routeCountsSchema,
   stable: routeCountsSchema,
   /** The number of requests that the canary should have received, given its weight and stable's request count. */
@@ -264,8 +262,14 @@ const latencyProfilesSchema = z.object({
   at: instantSchema,
   /** The request counts by latency, without the short warm-up of new pods (30 seconds and 20 requests per pod). */
   started: routeCountsSchema,
-  /** The request counts by latency, without the long warm-up of new pods (two minutes and 20 requests per pod). */
+  /** The request counts by latency, without the long warm-up of new pods (normally two minutes). */
   warm: routeCountsSchema,
+  /** The request counts by latency that `started` leaves out. Unset if an earlier version of the action saved them. */
+  cold: routeCountsSchema.exactOptional(),
+  /** The request counts by latency from pods that have had twice the warm-up of the last promoted release. */
+  overdue: routeCountsSchema.exactOptional(),
+  /** For each HTTP route, the logarithm of the evidence score that the mean latency is higher. */
+  meanLogOdds: routeCountsSchema.exactOptional(),
 });
 /**
  * The latency of both versions: request counts and latency sums by HTTP route, and slow requests by bucket boundary. It
@@ -273,7 +277,13 @@ const latencyProfilesSchema = z.object({
  */
 export type LatencyProfiles = Infer<typeof latencyProfilesSchema>;
 
-const warmUpSchema = z.object({ since: instantSchema, pods: countSchema, requests: countSchema });
+const warmUpSchema = z.object({
+  since: instantSchema,
+  pods: countSchema,
+  requests: countSchema,
+  /** When each pod got its first user, and its request count since then. Empty if the series do not name the pods. */
+  byPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
+});
 /**
  * When the version under test (normally the canary) last got new pods, how many were ready, and its request count since
  * then.
@@ -456,10 +466,10 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
 export interface OpenReading extends ScrapeReading {
   readonly step: number;
   /**
-   * How far the version as a whole had warmed up at this scrape. The latency counts `started` and `warm` use it to
-   * leave out scrapes from the warm-up.
+   * How far the pod had warmed up at this scrape. A pod is `overdue` if the last promoted release was fast by then, and
+   * `warm` once no warm-up excuses it. Each value has its own counts in `LatencyProfiles`.
    */
-  readonly warmth: 'cold' | 'started' | 'warm';
+  readonly warmth: 'cold' | 'started' | 'overdue' | 'warm';
 }
 
 /** The part of a metric's state that changes when the scrapes of both versions are compared. */

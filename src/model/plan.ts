@@ -16,6 +16,7 @@ import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
 import { cohortSchema, SHELL_SAFE_ADDRESS_PATTERN } from './cohort-text.ts';
 import type { PlannedController } from './external.ts';
 import { plannedLoadSchema } from './load.ts';
+import { logsSpecSchema } from './logs.ts';
 import {
   basisPointsSchema,
   containerImageSchema,
@@ -26,10 +27,12 @@ import {
   jsonSchema,
   objectNameSchema,
   pollIntervalSchema,
+  ratioSchema,
   stringMapSchema,
   textSchema,
   widenSchemaType,
 } from './schema.ts';
+import { serviceProfileSchema } from './service-profile.ts';
 import { COPIED_KINDS, metricSpecSchema, policySchema, promoteAtSchema, watchdogSchema } from './spec.ts';
 import { stickyCookieSchema } from './sticky.ts';
 import { capabilitiesSchema } from './traffic.ts';
@@ -403,7 +406,7 @@ const timingsSchema = z.object({
    * whichever is longer.
    */
   minWindowMs: durationSchema,
-  /** The minimum time that each step is analysed when traffic shifts back to the updated stable. */
+  /** The minimum time for which each weight after the last step is analysed: full load, and the return to stable. */
   returnMs: durationSchema,
   /**
    * The time between two polls of the cluster during a step. It is chosen so that polling stays within the action's
@@ -413,7 +416,6 @@ const timingsSchema = z.object({
 });
 export type Timings = Infer<typeof timingsSchema>;
 
-const ratioSchema = z.number().min(0).max(1);
 const historySchema = z.object({
   /** The time span that stable's samples from before the rollout cover. */
   ms: durationSchema,
@@ -450,6 +452,11 @@ const calibrationSchema = z.object({
    * `failureRatio` is the share of requests slower than its first bound.
    */
   history: historySchema.nullable(),
+  /**
+   * For a preset's error metric, stable's requests in the last `ms` before the rollout. `dispersion` is the variance of
+   * its requests per minute, as a multiple of what chance explains. Unset without enough history.
+   */
+  traffic: z.object({ requests: countSchema, ms: durationSchema, dispersion: z.number().min(1) }).exactOptional(),
 });
 export type Calibration = Infer<typeof calibrationSchema>;
 
@@ -483,6 +490,8 @@ const analysisSchema = z.object({
    * action, which does not analyse them.
    */
   pods: modeSchema.exactOptional(),
+  /** The settings of `preset: logs`. Unset if the logs are not analysed. */
+  logs: logsSpecSchema.exactOptional(),
   /** The calibration of each metric that uses the sequential test, by metric name. */
   metrics: z.record(textSchema, calibrationSchema),
 });
@@ -531,6 +540,8 @@ export const planSchema = z.object({
   timings: timingsSchema,
   /** The settings of the canary analysis. */
   judgement: analysisSchema,
+  /** The measurements from the last promoted release. Unset for the first release. */
+  profile: serviceProfileSchema.exactOptional(),
   /** How the rollout handles pauses, approvals, cancellation and a failed canary. */
   conduct: policySchema,
   /** The watchdog's settings, or null if no watchdog is configured. */

@@ -15,11 +15,11 @@ export interface PodDiagnostics {
 }
 
 /**
- * A group of the canary's error log lines that differ only in numbers, ids and quoted values. Structured lines are
+ * A group of the canary's error events that differ only in numbers, ids and quoted values. Structured lines are
  * compared by their message fields alone, such as `msg` and `error`. The text is untrusted.
  */
 export interface LogErrorGroup {
-  /** The first line of the group, cut to 2,000 characters and without ANSI colour codes. */
+  /** The first event's message and exception, each cut to 2,000 characters and without ANSI colour codes. */
   readonly line: string;
   readonly count: number;
   /**

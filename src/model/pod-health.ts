@@ -1,9 +1,10 @@
 import { asBuiltInKind, type ContainerStatus } from '../kube/objects/built-in.ts';
 import { findStatusCondition, isConditionTrue, isReadyConditionTrue } from '../kube/objects/conditions.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
-import { listContainerStatuses } from '../kube/objects/pods.ts';
+import { getPodSpec, listContainerStatuses, listObjectItems } from '../kube/objects/pods.ts';
 import { asString } from '../util/shape.ts';
-import type { TrackedPod } from './pods-state.ts';
+import type { Ms } from '../util/units.ts';
+import type { OomKill, TrackedPod } from './pods-state.ts';
 
 /** The name under which the analysis of pod restarts and failing probes appears in `preset` and in reports. */
 export const PODS_METRIC_NAME = 'pods';
@@ -21,7 +22,29 @@ export interface PodHealth extends Omit<TrackedPod, 'restarted' | 'isDown'> {
    * terminated. The text is untrusted.
    */
   readonly ends: readonly string[];
+  readonly createdAt: Ms;
+  /** The OOM kills that the pod's status still shows. */
+  readonly oomKills: readonly OomKill[];
 }
+
+/** Returns 0 for a timestamp that is missing or invalid. */
+const parseTimestamp = (timestamp: unknown): Ms => Math.max(0, Date.parse(asString(timestamp) ?? '') || 0);
+
+/** A kill appears in a container's `state` first, and moves to `lastState` when the kubelet restarts the container. */
+const listOomKills = (pod: KubeObject): readonly OomKill[] => {
+  const kills: OomKill[] = [];
+  for (const { name = '', state, lastState } of listContainerStatuses(pod)) {
+    const termination = [state?.terminated, lastState?.terminated].find((end) => end?.reason === 'OOMKilled');
+    if (termination === undefined) continue;
+    const { containers, initContainers } = getPodSpec(pod);
+    const container = [...listObjectItems(containers), ...listObjectItems(initContainers)].find(
+      (candidate) => candidate.name === name,
+    );
+    const limit = asString(container?.resources?.limits?.['memory'])?.slice(0, 40) ?? null;
+    kills.push({ pod: pod.metadata.name, container: name, limit, at: parseTimestamp(termination.finishedAt) });
+  }
+  return kills;
+};
 
 const describeLastTermination = ({ lastState }: ContainerStatus): string => {
   const { reason, exitCode } = lastState?.terminated ?? {};
@@ -91,6 +114,8 @@ export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[]
         name: metadata.name,
         restarts: containers.map((container) => Math.max(0, container.restartCount ?? 0)),
         ends: containers.map(describeLastTermination),
+        createdAt: parseTimestamp(metadata.creationTimestamp),
+        oomKills: listOomKills(pod),
         isReady: isConditionTrue(readyCondition),
         changed: (asString(readyCondition?.['lastTransitionTime']) ?? '').slice(0, 40),
       };

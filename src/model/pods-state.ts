@@ -41,6 +41,19 @@ const podFailureCountsSchema = z.object({
 /** The restarts and readiness failures of one version's pods during the rollout. */
 export type PodFailureCounts = Infer<typeof podFailureCountsSchema>;
 
+const oomKillSchema = z.object({
+  pod: textSchema,
+  container: textSchema,
+  /** The container's memory limit, such as `512Mi`, or null if it has none. */
+  limit: textSchema.nullable(),
+  /** When the container was killed, by its node's clock. */
+  at: instantSchema,
+});
+export type OomKill = Infer<typeof oomKillSchema>;
+
+export const MAX_OOM_KILLED_CONTAINERS = 50;
+const oomKillsSchema = z.array(oomKillSchema).max(MAX_OOM_KILLED_CONTAINERS);
+
 export const podsStateSchema = z.object({
   /** When the pods were last read. */
   at: instantSchema,
@@ -53,5 +66,10 @@ export const podsStateSchema = z.object({
   canary: podFailureCountsSchema,
   /** The statistical evidence that the canary's pods restart or become unready more often than stable's. */
   evidence: evidenceSchema,
+  /**
+   * One OOM kill for each container name: the canary's during the rollout, and stable's since a day before it. The field
+   * is absent if there was none.
+   */
+  oomKills: z.object({ stable: oomKillsSchema, canary: oomKillsSchema }).exactOptional(),
 });
 export type PodsState = Infer<typeof podsStateSchema>;

@@ -2,11 +2,11 @@ import type { Ms } from '../util/units.ts';
 
 /**
  * Request counts by HTTP route, with keys of the form `KIND ROUTE`. The kind is `requests`, `failed`, an HTTP status
- * (such as `503`, `5xx` or `0`), `sum` (the total latency) or `>BOUND` (requests slower than a histogram bound). The
+ * (such as `503`, `5xx` or `0`), a gRPC code, `sum` (the total latency) or `>BOUND` (requests slower than a histogram bound). The
  * route is untrusted text. It is '' if the series have no route label, and `(other)` for routes beyond
  * `MAX_NAMED_ROUTES`.
  *
- * The analysis reuses this type with other kinds, for latency profiles and for each pod's scraped time (`msByPod`).
+ * The analysis reuses this type with other kinds, for latency profiles and symptoms.
  */
 export type RouteCounts = Readonly<Record<string, number>>;
 

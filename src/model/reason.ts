@@ -87,9 +87,10 @@ export const reasonSchema = z.object({
   metric: textSchema.nullable(),
   /**
    * The additional check of a metrics preset, such as `client-errors` or `per-route`, that caused the failure.
-   * `checkCanaryIdleAfterSwitch` also sets `no-users`, even for a metric that is not from a preset.
+   * `checkCanaryIdleAfterSwitch` also sets `no-users`, even for a metric that is not from a preset. `oom-killed` comes
+   * from the pods' status.
    */
-  cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
+  cause: z.enum([...PRESET_FAILURE_CAUSES, 'oom-killed']).exactOptional(),
   /**
    * With the code `superseded`, true if the newer release requests the version that stable already runs. It is only set
    * if the user's own deploy step updates stable.

@@ -5,6 +5,7 @@ import { requestedCheckSchema, type SmokeOutcome, type WorkflowOutcome } from '.
 import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
 import type { FollowedReleaseState } from './external.ts';
 import { type LoadRound, loadStateSchema } from './load.ts';
+import { type LogsReading, logsStateSchema } from './logs.ts';
 import {
   bypassCountSchema,
   type EvidenceStream,
@@ -25,6 +26,7 @@ import {
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
 import { podsStateSchema } from './pods-state.ts';
 import { type Reason, type ReasonCode, reasonCodeSchema, reasonSchema } from './reason.ts';
+import { recheckSchema } from './recheck.ts';
 import type { Sample, SampleRequest } from './sample.ts';
 import {
   basisPointsSchema,
@@ -32,11 +34,13 @@ import {
   countSchema,
   durationSchema,
   elapsedSchema,
+  flagSchema,
   type Infer,
   instantSchema,
   textSchema,
   widenSchemaType,
 } from './schema.ts';
+import { serviceProfileSchema } from './service-profile.ts';
 import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
 
 // Types and schemas for the state of a rollout, and for the events and effects of its state machine.
@@ -69,9 +73,12 @@ const STAGE_NAMES = [
   'end-cohort',
   'shift',
   'bake',
+  // `recheck` also runs in the `promoting` phase, as long as automatic rollback is possible.
+  'recheck',
   // Stages of the `promoting` phase.
   'capacity',
   'all-traffic',
+  'full-load',
   'commit',
   'yield-traffic',
   'yield-route',
@@ -335,6 +342,12 @@ export const rolloutSchema = z.object({
   suspectedMs: elapsedSchema,
   /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
   suspectedUntil: instantSchema,
+  /** True once the canary has had all traffic. A rollback from then on is reported as one at 100%. */
+  hadAllTraffic: flagSchema,
+  /** The times that the weight was set to 0 to recheck a finding, oldest first. Unset if there were none. */
+  rechecks: z.array(recheckSchema).max(100).exactOptional(),
+  /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */
+  profile: serviceProfileSchema.exactOptional(),
   /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
   reason: reasonSchema.nullable(),
   /** The result of the last successful poll of the cluster, or null if this job has not polled yet. */
@@ -456,6 +469,8 @@ export const rolloutSchema = z.object({
   load: loadStateSchema.exactOptional(),
   /** The restarts and failing probes of both versions. Unset until the pods have been read. */
   pods: podsStateSchema.exactOptional(),
+  /** The counts and the evidence of `preset: logs`. Unset until the logs have been read. */
+  logs: logsStateSchema.exactOptional(),
   /**
    * The progress of tasks such as a Helm upgrade or a migration, in a release with the `helm`, `apply` or `followers`
    * input. Unset until a task has run.
@@ -521,6 +536,7 @@ export type RolloutEvent = { readonly now: Ms } & (
   | { readonly kind: 'saved'; readonly effect: number; readonly revision: number }
   | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string; readonly code?: ReasonCode }
   | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
+  | { readonly kind: 'logs-read'; readonly effect: number; readonly reading: LogsReading }
   | { readonly kind: 'smoked'; readonly effect: number; readonly outcome: SmokeOutcome }
   | { readonly kind: 'loaded'; readonly effect: number; readonly rounds: readonly LoadRound[] }
   | { readonly kind: 'workflow-seen'; readonly effect: number; readonly outcome: WorkflowOutcome }
@@ -556,6 +572,8 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
       readonly depth: 'light' | 'full' | 'pods';
     }
   | ({ readonly kind: 'query' } & SampleRequest)
+  /** Counts the errors that both versions have logged since `from`, for `preset: logs`. */
+  | { readonly kind: 'logs'; readonly from: Ms }
   | { readonly kind: 'save'; readonly revision: number }
   /** Raises `minReplicas` of stable's autoscaler, independently of the stage's own write. */
   | { readonly kind: 'resize'; readonly replicas: number }

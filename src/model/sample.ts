@@ -4,7 +4,7 @@ import type { PlannedProvider } from './buckets.ts';
 import type { MetricEndpoint } from './endpoint.ts';
 import type { GeneratedRequest } from './load.ts';
 import type { ReasonCode } from './reason.ts';
-import type { Placeholder } from './spec.ts';
+import type { LatencySpec, Placeholder } from './spec.ts';
 
 /**
  * The series of one cumulative counter. Its points are counter values, never rates. They are ordered oldest first, with
@@ -49,11 +49,16 @@ export type Sample = {
    * waiting for a scrape interval. Unset once the pods have failed to respond for several polls.
    */
   readonly isAhead?: true;
+  /** True if the series are sums of a large service's series, which a direct scrape of the pods cannot extend. */
+  readonly isAggregated?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
   readonly generated?: readonly GeneratedRequest[];
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
-  /** The buckets of a latency histogram. `sums` has the histogram's `_sum` series, if the provider has them. */
+  /**
+   * The buckets of a latency histogram. `sums` has the histogram's `_sum` series, if the provider has them. A summary
+   * or a native histogram has only the `+Inf` bucket.
+   */
   | { readonly kind: 'buckets'; readonly buckets: readonly BucketSeries[]; readonly sums?: readonly Series[] }
   | {
       readonly kind: 'value';
@@ -95,6 +100,11 @@ export type BoundQuery = {
   readonly pods: ListRef;
   readonly endpoint?: MetricEndpoint;
   /**
+   * Set for a preset's metric, which is analysed by route. It lists the paths of the kubelet's probes, which must keep
+   * their names if the provider merges routes.
+   */
+  readonly probePaths?: readonly string[];
+  /**
    * Set if the query is for a metrics provider that reports counts in fixed time buckets, such as CloudWatch. The
    * placeholders are then still unfilled, and the provider's adapter inserts `values` by the rules of its query
    * language.
@@ -103,7 +113,12 @@ export type BoundQuery = {
 } /** With `named`, the ids of the `requests` series are their label pairs as JSON, including `__name__`. */ & (
   | { readonly kind: 'counted'; readonly requests: string; readonly failures: string; readonly named?: true }
   /** A latency query. `bound` is a bucket boundary that the histogram should have, in the histogram's unit. */
-  | { readonly kind: 'latency'; readonly histogram: string; readonly bound?: number | null }
+  | {
+      readonly kind: 'latency';
+      readonly histogram: string;
+      readonly bound?: number | null;
+      readonly form?: LatencySpec['form'];
+    }
   /**
    * A metric with a user-written `query`. By default, the provider returns the query's value. With `counters`, it
    * returns the raw counters that the query reads instead. With `points`, it returns the raw samples of every series

@@ -39,3 +39,4 @@ export const flagSchema = z.literal(true).exactOptional();
 export const containerImageSchema = z.object({ container: textSchema, image: textSchema });
 export const buildPerVersionSchema = <Type extends z.ZodType>(schema: Type) =>
   z.object({ stable: schema, canary: schema });
+export const ratioSchema = z.number().min(0).max(1);

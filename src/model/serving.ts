@@ -1,5 +1,6 @@
 // Determines which version serves users while stable is updated or has no ready pod. Pre-flight advice, the state
 // machine and the reports all use this file, so that they agree.
+import { ALL_TRAFFIC } from '../util/units.ts';
 import type { Plan } from './plan.ts';
 import type { Rollout, VersionStatus } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
@@ -53,3 +54,10 @@ export const countServingPods = (version: VersionStatus | null | undefined): num
  */
 export const findUnmetNeedForReadyStablePod = ({ plan, observation }: Rollout): StableRequirement | null =>
   observation !== null && countServingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;
+
+/** True if the canary gets all traffic only after its last step, and a metric can then still roll it back. */
+export const isCanaryAnalysedAtFullLoad = (plan: Plan): boolean =>
+  !isStableUpdatedUnderTraffic(plan) &&
+  plan.steps.at(-1)?.weight !== ALL_TRAFFIC &&
+  plan.judgement.mode === 'decide' &&
+  plan.metrics.some(({ dryRun }) => !dryRun);

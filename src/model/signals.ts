@@ -19,6 +19,8 @@ const countedProbeSchema = z.object({
   everyMs: pollIntervalSchema,
   /** True for a startup probe, which stops once the pod has started. */
   isStartup: z.boolean(),
+  /** True if only stable's history, and not the pod template, shows that the probe sends this request. */
+  isInferred: z.boolean().exactOptional(),
 });
 export type CountedProbe = Infer<typeof countedProbeSchema>;
 

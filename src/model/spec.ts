@@ -9,6 +9,7 @@ import type { CommandName } from './command.ts';
 import { metricEndpointSchema } from './endpoint.ts';
 import type { FollowedControlSpec, FollowedSpec } from './external-spec.ts';
 import type { LoadSpec } from './load.ts';
+import type { LogsSpec } from './logs.ts';
 import type { SourcesSpec } from './providers-spec.ts';
 import {
   basisPointsSchema,
@@ -379,6 +380,11 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
   /** A separate histogram selector for the canary, if its series have different labels than stable's. */
   canaryHistogram: querySchema.exactOptional(),
   /**
+   * Set if a preset found no classic buckets, so that only the request count and the total duration are read. With
+   * `summary`, `histogram` selects the `_count` series. With `native`, it selects a native histogram.
+   */
+  form: z.enum(['summary', 'native']).exactOptional(),
+  /**
    * How the preset that defined this metric interprets its series, such as which labels hold the HTTP route. Unset if
    * the user wrote the selector, or if the plan was saved by an early version of the action.
    */
@@ -393,7 +399,7 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
 });
 /**
  * A latency metric, defined by a selector for the `_bucket` series of a classic histogram. Requests slower than a bound
- * count as failures.
+ * count as failures. A metric with `form` has no bounds, and only a mean latency.
  */
 export type LatencySpec = Infer<typeof latencyMetricSchema>;
 
@@ -495,6 +501,8 @@ export interface AnalysisSpec {
    * according to `mode`.
    */
   readonly pods?: 'decide' | 'dry-run';
+  /** The settings of `preset: logs`. Unset unless `metrics` has that entry. */
+  readonly logs?: LogsSpec;
 }
 
 /** The names of the placeholders that queries may use, without their braces. */

@@ -36,6 +36,10 @@ interface OptionalStageFlags {
    * in such a stage counts requests from its last sample, instead of from the start of the stage.
    */
   readonly followsLastStep?: true;
+  /** True if the stage analyses the canary with all traffic, while automatic rollback is still possible. */
+  readonly isFullLoad?: true;
+  /** True if the stage sets the canary's weight to 0 to see whether a symptom stops. The verdicts do not change in it. */
+  readonly isRecheck?: true;
   /**
    * True if the stage ends automatic rollback, by removing the annotations that the rollback patch requires.
    * `Rollout.committedAt` shows whether that has happened.
@@ -284,6 +288,17 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     pollsSlowly: true,
     logsMetricsInHeartbeat: true,
   },
+  recheck: {
+    metrics: 'queried',
+    needsReadyCanary: false,
+    readsPods: false,
+    isRecheck: true,
+    isOutOfSequence: true,
+    awaitsScrape: true,
+    pollsQuicklyAtStart: true,
+    readsPodsIfSplitByPods: true,
+    hidesSuspectMetrics: true,
+  },
 
   // Stages of the `promoting` phase.
   capacity: {
@@ -305,6 +320,23 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     stopsIfPaused: 'always',
     resumesAt: 'capacity',
     pollsQuicklyAtStart: true,
+    logsMetricsInHeartbeat: true,
+  },
+  'full-load': {
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: true,
+    followsLastStep: true,
+    isFullLoad: true,
+    keepsVerifiedWeight: true,
+    resetsStepCounts: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'always',
+    resumesAt: 'capacity',
+    needsUnchangedRoute: true,
+    hasConstantWeight: true,
+    awaitsScrape: true,
+    pollsSlowly: true,
     logsMetricsInHeartbeat: true,
   },
   commit: { metrics: 'off', needsReadyCanary: false, readsPods: false, isPointOfNoReturn: true },

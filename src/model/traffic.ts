@@ -15,6 +15,8 @@ export const trafficSchema = z.object({
   mirror: basisPointsSchema,
   /** True if a cookie keeps each client on its version. */
   sticky: flagSchema,
+  /** How often stable's sticky cookie has been replaced, so that its clients were split again. Unset means never. */
+  stickyRound: countSchema.exactOptional(),
 });
 /**
  * A desired or actual traffic split. It has the canary's weight, any header or cookie that routes to the new version,

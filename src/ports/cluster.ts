@@ -140,7 +140,7 @@ export interface Cluster {
   listKinds(apiVersions: readonly string[], signal: AbortSignal): Promise<CallResult<readonly ServedKind[]>>;
   /**
    * Reads the last lines of a container's log, optionally limited to the last `seconds`. The text is cut at 64 KiB, or
-   * at 2 MiB with `seconds`. Treat it as untrusted.
+   * at 2 MiB with `seconds`. With `seconds`, each line starts with its timestamp. Treat the text as untrusted.
    */
   readLogs(
     pod: ObjectRef,

@@ -1,11 +1,12 @@
 // Reads stable's metrics from before the rollout, and calibrates the canary analysis with them.
 
-import { calibrateMetric } from '../analysis/calibration.ts';
-import { computeHistoricalRequestRate } from '../analysis/traffic-estimate.ts';
-import { withoutProbesInHistory } from '../analysis/user-history.ts';
-import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
+import { calibrateMetric } from '../analysis/service/calibration.ts';
+import { computeHistoricalRequestRate } from '../analysis/service/traffic-estimate.ts';
+import { withoutProbesInHistory } from '../analysis/service/user-history.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { BoundQuery, Sample } from '../model/sample.ts';
+import type { LatencySpec } from '../model/spec.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { PlanInputs } from '../rollout/machine/make-plan.ts';
 import type { Ms } from '../util/units.ts';
@@ -77,9 +78,19 @@ export const calibrateMetrics = (
     calibrations.set(metric.name, calibration);
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history))
       findings.push(buildNoHistoryFinding(metric));
-    if (metric.kind === 'latency' && calibration.bounds.length === 0) findings.push(buildMissingBucketsFinding(metric));
+    if (metric.kind === 'latency' && calibration.bounds.length === 0 && !hasMeanLatency(metric, current))
+      findings.push(buildMissingBucketsFinding(metric, findMetricSample(current, metric)));
   }
   return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations), findings };
+};
+
+/** True if a preset's latency can be compared by its mean, which needs no bucket. */
+const hasMeanLatency = (metric: LatencySpec, current: StableSamples['current']): boolean => {
+  const sample = findMetricSample(current, metric);
+  return (
+    metric.form !== undefined ||
+    (metric.signals !== undefined && sample?.kind === 'buckets' && sample.sums !== undefined)
+  );
 };
 
 /**
@@ -97,10 +108,19 @@ const buildNoHistoryFinding = ({ name }: EvidenceSpec): Finding =>
     'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
   );
 
-const buildMissingBucketsFinding = ({ name }: EvidenceSpec): Finding =>
-  createFinding(
+const buildMissingBucketsFinding = ({ name }: EvidenceSpec, current: Sample | null): Finding => {
+  const where = formatMetricLocation({ name });
+  if (current?.kind === 'error')
+    return createFinding(
+      'metrics-provider-unreachable',
+      where,
+      `Stable's histogram could not be read: ${current.message}`,
+      'Check the load on the metrics provider, and run the release again.',
+    );
+  return createFinding(
     'histogram-missing-buckets',
-    formatMetricLocation({ name }),
+    where,
     "Stable's histogram has no finite bucket to compare latency on.",
     'Check that `histogram` selects the `_bucket` series.',
   );
+};

@@ -6,6 +6,7 @@ import { BASE_PERMISSIONS } from '../kube/objects/rbac.ts';
 import { findRouterNamedByRouteInput } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { listLoadTestPermissions } from './load.ts';
+import { listLogsPresetPermissions } from './logs.ts';
 import { listPermissionsToDetectBypassingRoutes } from './path-kinds.ts';
 import { listClusterCheckPermissions } from './run-rules.ts';
 import { listSmokeTestPermissions } from './smoke.ts';
@@ -20,6 +21,7 @@ export const listDeclaredPermissions = (input: PreflightContext): readonly Permi
     ...listCopyPermissions(spec.surroundings.copy),
     ...listSmokeTestPermissions(spec),
     ...listLoadTestPermissions(spec),
+    ...listLogsPresetPermissions(spec),
   ];
   // The router's RBAC permissions can be listed only if `route` names the router. Otherwise they are checked after
   // route discovery.

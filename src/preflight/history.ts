@@ -28,6 +28,21 @@ export const readMetricHistory = async (
   timeoutMs: Ms = HISTORY_TIMEOUT_MS,
 ): Promise<readonly Sample[]> => {
   const historyQueries = queries.filter((query): query is HistoryQuery => query.kind !== 'measured');
+  // A histogram has many more series than a counter. If it times out, the counters' history must not be lost with it.
+  const batches = [...Map.groupBy(historyQueries, ({ kind }) => kind).values()];
+  const samples = await Promise.all(
+    batches.map((batch) => readHistoryInChunks(provider, batch, { from, to, timeoutMs }, signal)),
+  );
+  const sampleByQuery = new Map(batches.flat().map((query, index) => [query, samples.flat()[index]]));
+  return historyQueries.flatMap((query) => sampleByQuery.get(query) ?? []);
+};
+
+const readHistoryInChunks = async (
+  provider: MetricsProvider,
+  historyQueries: readonly HistoryQuery[],
+  { from, to, timeoutMs }: { readonly from: Ms; readonly to: Ms; readonly timeoutMs: Ms },
+  signal: AbortSignal,
+): Promise<readonly Sample[]> => {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   let progress: readonly QueryProgress[] = historyQueries.map((query) => ({
     query,
@@ -105,9 +120,12 @@ const joinConsecutiveMetricSamples = (older: Sample, newer: Sample): Sample | nu
       requests: joinOlderAndNewerSeries(older.requests, newer.requests, getSeriesKey),
       failures: joinOlderAndNewerSeries(older.failures, newer.failures, getSeriesKey),
     };
-  if (older.kind === 'buckets' && newer.kind === 'buckets')
-    return { ...newer, buckets: joinOlderAndNewerSeries(older.buckets, newer.buckets, getBucketSeriesKey) };
-  return null;
+  if (older.kind !== 'buckets' || newer.kind !== 'buckets') return null;
+  return {
+    ...newer,
+    buckets: joinOlderAndNewerSeries(older.buckets, newer.buckets, getBucketSeriesKey),
+    ...(newer.sums && { sums: joinOlderAndNewerSeries(older.sums ?? [], newer.sums, getSeriesKey) }),
+  };
 };
 
 const getSeriesKey = ({ id }: Series): string => id;

@@ -1,6 +1,6 @@
 // Plans the requests in the `load` input, and tries them on stable.
 
-import { describeLoadResponseError } from '../analysis/load.ts';
+import { describeLoadResponseError } from '../analysis/comparison/load.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { withRollbackRisk } from '../findings/rollback-risk.ts';
 import { isReadyConditionTrue } from '../kube/objects/conditions.ts';

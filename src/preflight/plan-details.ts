@@ -1,4 +1,4 @@
-import { buildPlanForecast } from '../analysis/forecast.ts';
+import { buildPlanForecast } from '../analysis/forecast/forecast.ts';
 import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
 import {
   createObjectRef,

@@ -2,6 +2,7 @@
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
+import { parseLastReleaseAnnotation } from '../kube/objects/last-release.ts';
 import { getCachedObject, isListRef, type ObjectCache, type ObjectRef, toCacheKey } from '../kube/objects/objects.ts';
 import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../kube/objects/owner.ts';
 import type { Plan, RunInfo, Target } from '../model/plan.ts';
@@ -99,6 +100,9 @@ const buildPlanFromCache = (
     readsPerPoll: lightReads.length,
     smoke: planSmokeTests(spec, target, cache),
     load: planLoadTest(spec, target, cache),
+    profile: parseLastReleaseAnnotation(
+      getCachedObject(cache, workload.getStableRef(target.namespace, target.deployment)),
+    ).profile,
   });
   return planResult.ok ? planResult.value : { plan: null, findings: [planResult.problem] };
 };

@@ -14,6 +14,7 @@ import { discoverObjectsInNamespace } from './discover-namespace.ts';
 import { checkWritesAreAdmitted } from './dry-run.ts';
 import { checkFirstRelease } from './first-release.ts';
 import { checkLoadRequests } from './load.ts';
+import { checkLogsPreset } from './logs.ts';
 import { discoverNeededPermissions, type NeededPermissions } from './needed-permissions.ts';
 import { checkChangedManifestObjects } from './other-resources.ts';
 import { discoverServedRouteKinds, withDiscoveryCache } from './path-kinds.ts';
@@ -133,6 +134,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   findings.push(...checkMetricsCredentialsExpiry(input, plan, metrics.counterIntervalMs !== null));
   findings.push(...(await runSmokeTestsOnStable(input, plan, cache)));
   findings.push(...(await checkLoadRequests(input, plan, cache)));
+  findings.push(...(await checkLogsPreset(input, plan, cache)));
   if (!canDryRun) return reject(findings);
 
   // 8. Dry-run every write. Then add the remaining notices, which matter only if the release has not been rejected.

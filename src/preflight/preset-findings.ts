@@ -1,8 +1,9 @@
 import type { RuleId } from '../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { toSentence } from '../findings/sentence.ts';
-import type { MetricSpec, PresetSpec } from '../model/spec.ts';
+import type { LatencySpec, MetricSpec, PresetSpec } from '../model/spec.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
+import { unwrapNativeHistogramCount } from '../promql/selectors.ts';
 
 export interface ResolvedPresets {
   /**
@@ -54,7 +55,8 @@ export type PresetMiss =
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };
 
-export const getSelectorMetricName = (selector: string): string => selector.slice(0, selector.indexOf('{'));
+export const getSelectorMetricName = (selector: string): string =>
+  unwrapNativeHistogramCount(selector).replace(/\{.*/s, '');
 
 export type PresetSummary = Pick<Preset, 'name' | 'advice'>;
 
@@ -125,13 +127,27 @@ export const buildNoLatencyHistogramFinding = (
 ): Finding => {
   const reason =
     histogram === null
-      ? 'the preset has no histogram'
-      : `the metrics provider has no \`${getSelectorMetricName(histogram)}\` series for stable`;
+      ? 'no histogram or summary of request durations was found'
+      : `stable has no histogram or summary named \`${getSelectorMetricName(histogram).replace(/_bucket$/, '')}\``;
   const message = `The \`${name}\` preset analyses error rate but not latency: ${reason}`;
   const where = formatMetricLocation(spec);
   if (spec.bound === null)
     return createFinding('preset-no-latency', where, `${message}.`, advice, { severity: 'warning' });
   return createFinding('preset-no-latency', where, `${message}. \`bound\` requires a latency histogram.`, advice);
+};
+
+export const buildBoundNeedsBucketsFinding = (spec: PresetSpec, { histogram, form }: LatencySpec): Finding => {
+  const name = getSelectorMetricName(histogram).replace(/_count$/, '');
+  const [state, remedy] =
+    form === 'native'
+      ? ['is a native histogram', 'make Prometheus keep the classic buckets too (`always_scrape_classic_histograms`)']
+      : ['has only `_sum` and `_count`', 'export a histogram with a bucket at that bound'];
+  return createFinding(
+    'preset-no-latency',
+    formatMetricLocation(spec),
+    `\`bound\` needs classic histogram buckets, but stable's \`${name}\` ${state}.`,
+    `Remove \`bound\` to compare mean latency, or ${remedy}.`,
+  );
 };
 
 export const rejectUnusablePreset = (

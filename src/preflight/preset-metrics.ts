@@ -2,7 +2,8 @@
 
 import type { Target } from '../model/plan.ts';
 import type { CountedSpec, LatencySpec, PresetSpec } from '../model/spec.ts';
-import type { PresetVariant } from '../ports/preset.ts';
+import type { Preset, PresetVariant } from '../ports/preset.ts';
+import { toNativeHistogramCount } from '../promql/selectors.ts';
 import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';
 
 /**
@@ -56,19 +57,40 @@ export const buildErrorRateMetric = (
   };
 };
 
+/** Returns an app's preset with the variants that read a histogram's `_count`, changed to read a native histogram. */
+export const withNativeHistogramCounts = (preset: Preset): Preset => {
+  const toNativeCount = (selector: string): string => toNativeHistogramCount(selector.replace('_count{', '{'));
+  const variants = preset.variants
+    .filter(({ requests }) => requests.includes('_count{'))
+    .map((variant) => ({
+      ...variant,
+      requests: toNativeCount(variant.requests),
+      failures: toNativeCount(variant.failures),
+    }));
+  return { ...preset, variants };
+};
+
+/** The suffix that replaces `_bucket` in a metric's name, for each form without classic buckets. */
+const SUFFIX_BY_FORM = { summary: '_count', native: '' } as const;
+
 export const buildLatencyMetric = (
   spec: PresetSpec,
   name: string,
   variant: PresetVariant,
   target: Target,
+  form?: LatencySpec['form'],
 ): LatencySpec | null => {
   if (variant.histogram === null) return null;
+  const toSelector = (buckets: string): string =>
+    expandRoutePlaceholders(
+      form === undefined ? buckets : buckets.replace('_bucket{', `${SUFFIX_BY_FORM[form]}{`),
+      target,
+    );
   const { canary, unit } = variant;
   const needsConversionToMs = spec.boundUnit === 's' && unit === 'ms';
   const bound = needsConversionToMs && spec.bound !== null ? Number((spec.bound * 1000).toPrecision(12)) : spec.bound;
-  const histogram = expandRoutePlaceholders(variant.histogram, target);
-  const canaryOverride =
-    canary?.histogram == null ? {} : { canaryHistogram: expandRoutePlaceholders(canary.histogram, target) };
+  const histogram = toSelector(variant.histogram);
+  const canaryOverride = canary?.histogram == null ? {} : { canaryHistogram: toSelector(canary.histogram) };
   const limits = { ceiling: null, floor: null, slo: null };
   return {
     kind: 'latency',
@@ -77,6 +99,7 @@ export const buildLatencyMetric = (
     ...limits,
     histogram,
     ...canaryOverride,
+    ...(form && { form }),
     bound,
     unit,
   };

@@ -1,11 +1,18 @@
 // Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
-import { listPodCountsPerScrapeInterval } from '../analysis/history.ts';
-import { listRequestSeries } from '../analysis/new-series.ts';
-import { sumRequestCounts } from '../analysis/overdispersion-estimate.ts';
-import { areRouteLabelsPaths, detectRouteLabels, isProbeRoute, readRouteFromLabels } from '../analysis/routes.ts';
-import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/user-history.ts';
-import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
+import { listRequestSeries } from '../analysis/counting/new-series.ts';
+import {
+  areRouteLabelsPaths,
+  detectRouteLabels,
+  isProbeRoute,
+  OTHER_ROUTES,
+  readRouteFromLabels,
+} from '../analysis/counting/routes.ts';
+import { inferHiddenProbes } from '../analysis/service/hidden-probes.ts';
+import { listPodCountsPerScrapeInterval } from '../analysis/service/history.ts';
+import { sumRequestCounts } from '../analysis/service/overdispersion-estimate.ts';
+import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/service/user-history.ts';
 import type { PodProbe } from '../kube/objects/pod-probes.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../model/signals.ts';
@@ -58,7 +65,7 @@ const selectProbesCountedAsRequests = (
 ): readonly CountedProbe[] => {
   if (areRouteLabelsPaths(routeLabels))
     return podProbes
-      .filter(({ path }) => !isProbeRoute(path) && routes.includes(path))
+      .filter(({ path }) => path !== null && !isProbeRoute(path))
       .map(({ path, everyMs, isStartup }) => ({ route: path, everyMs, isStartup }));
   return routes.some(isProbeRoute)
     ? []
@@ -81,7 +88,9 @@ export const withDetectedLabelsAndProbes = (
   const routeLabels = detectRouteLabels(labels);
   const routes = sortRoutesByRequestCount(series, routeLabels);
   const podLabel = findPodLabel(metric.kind === 'counted' ? metric.requests : metric.histogram);
-  const trackedRoutes = routes.filter((route) => !isProbeRoute(route)).slice(0, MAX_INITIAL_ROUTES);
+  const trackedRoutes = routes
+    .filter((route) => !isProbeRoute(route) && route !== OTHER_ROUTES)
+    .slice(0, MAX_INITIAL_ROUTES);
   const signals: Signals = {
     ...metric.signals,
     statusLabel: findStatusLabel(labels),
@@ -90,14 +99,17 @@ export const withDetectedLabelsAndProbes = (
     routes: trackedRoutes,
   };
   if (podLabel === null || !isPresetCheckEnabled(metric.signals, 'exclude-probes')) return { ...metric, signals };
-  const signalsWithProbes = {
-    ...signals,
-    probes: selectProbesCountedByApp(
-      usableHistory,
-      signals,
-      selectProbesCountedAsRequests(podProbes, routeLabels, routes),
-    ),
-  };
+  // A path that no series has may be counted under another one, such as a catch-all route.
+  const isHidden = ({ path }: PodProbe): boolean =>
+    path === null || (areRouteLabelsPaths(routeLabels) && !routes.includes(path));
+  const visibleProbes = podProbes.filter((probe) => !isHidden(probe));
+  const probes = selectProbesCountedByApp(
+    usableHistory,
+    signals,
+    selectProbesCountedAsRequests(visibleProbes, routeLabels, routes),
+  );
+  const hiddenProbes = inferHiddenProbes(usableHistory, { ...signals, probes }, routes, podProbes.filter(isHidden));
+  const signalsWithProbes = { ...signals, probes: [...probes, ...hiddenProbes] };
   const areProbesSeparable = areRouteLabelsPaths(routeLabels) || routes.some(isProbeRoute);
   return {
     ...metric,

@@ -3,13 +3,14 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
 import type { Target } from '../model/plan.ts';
-import type { ConfiguredMetric, MetricSpec, PresetSpec } from '../model/spec.ts';
+import type { ConfiguredMetric, LatencySpec, MetricSpec, PresetSpec } from '../model/spec.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { discoverAppCounters, type SeriesBrowser } from './app-counters.ts';
 import {
   AUTO_PRESET,
   buildAppCounterSelectedFinding,
+  buildBoundNeedsBucketsFinding,
   buildNoLatencyHistogramFinding,
   buildPresetCoversOneProtocolFinding,
   buildPresetSelectedFinding,
@@ -23,7 +24,7 @@ import {
   rejectAutoPreset,
   rejectUnusablePreset,
 } from './preset-findings.ts';
-import { buildErrorRateMetric, buildLatencyMetric } from './preset-metrics.ts';
+import { buildErrorRateMetric, buildLatencyMetric, withNativeHistogramCounts } from './preset-metrics.ts';
 import { listAlternativePodLabels, withAlternativePodLabels } from './preset-pod-labels.ts';
 
 /**
@@ -69,7 +70,8 @@ export const resolvePresets = async (
   return { metrics, findings: [...findings, ...checkDuplicateMetricNames(metrics)] };
 };
 
-const CUSTOM_HISTOGRAM_ADVICE = 'For latency, add a metric with your own `histogram`.';
+const EXPORT_DURATIONS_ADVICE =
+  'Export request durations in seconds or milliseconds, as a histogram or a summary. If the app has them under another name, add a metric with `histogram` for buckets, or with `query` for a mean.';
 
 const isMissingStatusFinding = ({ allow }: Finding): boolean => allow !== undefined;
 
@@ -97,10 +99,32 @@ const resolvePreset = async (
     );
     if (alternativeResult.ok) return alternativeResult.value;
   }
+  const appResolution = isAuto ? await resolveAutoPresetFromAppCounters(spec, target, probe, browse) : null;
+  if (appResolution !== null && appResolution.metrics.length > 0) return appResolution;
+  const nativeResolution = await resolvePresetFromNativeHistogram(spec, candidates, target, probe);
   const misses = standardResult.problem;
-  if (!isAuto) return rejectUnusablePreset(spec, presets, misses[0] ?? null);
-  const appResolution = await resolveAutoPresetFromAppCounters(spec, target, probe, browse);
-  return appResolution ?? rejectAutoPreset(spec, misses);
+  return (
+    nativeResolution ??
+    appResolution ??
+    (isAuto ? rejectAutoPreset(spec, misses) : rejectUnusablePreset(spec, presets, misses[0] ?? null))
+  );
+};
+
+/** Resolves a preset for an app whose only request metric is a native histogram. Returns null if it has none. */
+const resolvePresetFromNativeHistogram = async (
+  spec: PresetSpec,
+  candidates: readonly Preset[],
+  target: Target,
+  probe: MetricProbe,
+): Promise<PresetResolution | null> => {
+  // Pod scrapers, and servers without native histograms, reject `histogram_count` as an invalid query.
+  const probeIfSupported: MetricProbe = async (metric) => {
+    const probeResult = await probe(metric);
+    return !probeResult.ok && probeResult.problem.rule === 'query-rejected' ? ok(false) : probeResult;
+  };
+  const nativePresets = candidates.filter(({ kind }) => kind === 'application').map(withNativeHistogramCounts);
+  const result = await resolveFirstPresetWithData(spec, nativePresets, target, probeIfSupported, async () => []);
+  return result.ok ? result.value : null;
 };
 
 /**
@@ -116,7 +140,7 @@ const resolveAutoPresetFromAppCounters = async (
   const counters = detectRouteProtocols(target) === 'grpc' ? [] : await discoverAppCounters(browse, target.deployment);
   const variant = counters.find(({ countsIncomingRequests }) => countsIncomingRequests);
   if (variant === undefined) return rejectAmbiguousCounters(spec, counters);
-  const preset = { name: 'http', advice: CUSTOM_HISTOGRAM_ADVICE };
+  const preset = { name: 'http', advice: EXPORT_DURATIONS_ADVICE };
   return buildPresetMetrics(spec, { preset, variant }, target, probe, buildAppCounterSelectedFinding(spec, variant));
 };
 
@@ -215,28 +239,69 @@ const detectRouteProtocols = ({ routes }: Target): 'grpc' | 'both' | 'open' => {
   return grpcRouteCount === routes.length ? 'grpc' : 'both';
 };
 
+interface SelectedPreset {
+  readonly preset: PresetSummary;
+  readonly variant: PresetVariant;
+  /** Finds the app's own latency metric, which is tried if the standard one has no buckets. */
+  readonly findAppVariant?: () => Promise<PresetVariant | null>;
+}
+
 const buildPresetMetrics = async (
   spec: PresetSpec,
-  { preset, variant }: { readonly preset: PresetSummary; readonly variant: PresetVariant },
+  selected: SelectedPreset,
   target: Target,
   probe: MetricProbe,
-  selectionFinding: Finding = buildPresetSelectedFinding(spec, preset, variant),
+  selectionFinding: Finding = buildPresetSelectedFinding(spec, selected.preset, selected.variant),
 ): Promise<PresetResolution> => {
+  const { preset, variant } = selected;
   // A metric without its own `name` is named after the preset.
   const name = spec.name === AUTO_PRESET ? preset.name : spec.name;
-  const latency = buildLatencyMetric(spec, `${name}: latency`, variant, target);
-  const probeResult = latency === null ? ok(false) : await probe(latency);
-  if (!probeResult.ok) return { metrics: [], findings: [probeResult.problem], isUnreachable: true };
-  const notes: Finding[] = [];
-  if (spec.preset === AUTO_PRESET) notes.push(selectionFinding);
+  const latencyResult = await findLatencyMetricWithData(spec, `${name}: latency`, selected, target, probe);
+  if (!latencyResult.ok) return { metrics: [], findings: [latencyResult.problem], isUnreachable: true };
+  const latency = latencyResult.value;
+  const findings: Finding[] = [];
+  if (spec.preset === AUTO_PRESET) findings.push(selectionFinding);
   if (detectRouteProtocols(target) === 'both' && variant.calls !== 'any')
-    notes.push(buildPresetCoversOneProtocolFinding(spec, preset, variant.calls));
-  if (latency !== null && probeResult.value) {
-    const metrics = [buildErrorRateMetric(spec, `${name}: failures`, variant, target), latency];
-    return { metrics, findings: notes, isUnreachable: false };
+    findings.push(buildPresetCoversOneProtocolFinding(spec, preset, variant.calls));
+  if (latency === null) {
+    findings.push(buildNoLatencyHistogramFinding(spec, preset, variant));
+    return { metrics: [buildErrorRateMetric(spec, name, variant, target)], findings, isUnreachable: false };
   }
-  const metrics = [buildErrorRateMetric(spec, name, variant, target)];
-  return { metrics, findings: [...notes, buildNoLatencyHistogramFinding(spec, preset, variant)], isUnreachable: false };
+  if (latency.form !== undefined && spec.bound !== null) findings.push(buildBoundNeedsBucketsFinding(spec, latency));
+  const metrics = [buildErrorRateMetric(spec, `${name}: failures`, variant, target), latency];
+  return { metrics, findings, isUnreachable: false };
+};
+
+/**
+ * Finds the latency metric that has data for stable, or null if none has. Classic buckets under any name come first,
+ * because they also show a slow tail that hardly moves the mean.
+ */
+const findLatencyMetricWithData = async (
+  spec: PresetSpec,
+  name: string,
+  { variant, findAppVariant }: SelectedPreset,
+  target: Target,
+  probe: MetricProbe,
+): Promise<Result<LatencySpec | null, Finding>> => {
+  const findFirst = async (
+    candidates: readonly (LatencySpec | null)[],
+  ): Promise<Result<LatencySpec | null, Finding>> => {
+    for (const candidate of candidates) {
+      const probeResult = candidate === null ? ok(false) : await probe(candidate);
+      if (!probeResult.ok) return probeResult;
+      if (probeResult.value) return ok(candidate);
+    }
+    return ok(null);
+  };
+  const standardResult = await findFirst([buildLatencyMetric(spec, name, variant, target)]);
+  if (!standardResult.ok || standardResult.value !== null) return standardResult;
+  const appVariant = (await findAppVariant?.()) ?? variant;
+  const appVariants = appVariant.histogram === variant.histogram ? [] : [appVariant];
+  return findFirst([
+    ...appVariants.map((candidate) => buildLatencyMetric(spec, name, candidate, target)),
+    ...[variant, ...appVariants].map((candidate) => buildLatencyMetric(spec, name, candidate, target, 'summary')),
+    buildLatencyMetric(spec, name, variant, target, 'native'),
+  ]);
 };
 
 /**
@@ -244,7 +309,7 @@ const buildPresetMetrics = async (
  * is used, whatever its name. The usual advice to set up scraping is not given, because the request counter shows that
  * the pods are scraped.
  */
-const buildMetricsWithAppHistogram = async (
+const buildMetricsWithAppHistogram = (
   spec: PresetSpec,
   match: PresetMatch,
   target: Target,
@@ -253,16 +318,17 @@ const buildMetricsWithAppHistogram = async (
 ): Promise<PresetResolution> => {
   if (match.preset.kind !== 'application') return buildPresetMetrics(spec, match, target, probe);
   const { variant } = match;
-  const preset = { name: match.preset.name, advice: CUSTOM_HISTOGRAM_ADVICE };
-  const standardResult = await buildPresetMetrics(spec, { preset, variant }, target, probe);
-  if (standardResult.metrics.length !== 1) return standardResult;
-  const counters = await discoverAppCounters(browse, target.deployment);
-  const appCounter = counters.find(
-    ({ requests }) => getSelectorMetricName(requests) === getSelectorMetricName(variant.requests),
-  );
-  if (appCounter?.histogram == null) return standardResult;
-  const variantWithHistogram = { ...variant, histogram: appCounter.histogram, unit: appCounter.unit };
-  return buildPresetMetrics(spec, { preset, variant: variantWithHistogram }, target, probe);
+  const findAppVariant = async (): Promise<PresetVariant | null> => {
+    const counters = await discoverAppCounters(browse, target.deployment);
+    const appCounter = counters.find(
+      ({ requests }) => getSelectorMetricName(requests) === getSelectorMetricName(variant.requests),
+    );
+    return appCounter?.histogram == null
+      ? null
+      : { ...variant, histogram: appCounter.histogram, unit: appCounter.unit };
+  };
+  const preset = { name: match.preset.name, advice: EXPORT_DURATIONS_ADVICE };
+  return buildPresetMetrics(spec, { preset, variant, findAppVariant }, target, probe);
 };
 
 const checkDuplicateMetricNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {

@@ -1,7 +1,7 @@
-import { checkMultiWorkerCounters, findNonCounterSelectorKey } from '../analysis/no-counter.ts';
-import { checkForNearlyAllRequestsFailing } from '../analysis/stable-failures.ts';
-import { checkTrafficIsSufficient } from '../analysis/traffic-estimate.ts';
-import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
+import { checkMultiWorkerCounters, findNonCounterSelectorKey } from '../analysis/counting/no-counter.ts';
+import { checkForNearlyAllRequestsFailing } from '../analysis/service/stable-failures.ts';
+import { checkTrafficIsSufficient } from '../analysis/service/traffic-estimate.ts';
 import { downgradeAllowedErrors } from '../findings/allow.ts';
 import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
@@ -110,7 +110,10 @@ const validateMetricsOnce = async (
     createSeriesLookupBySelector(source, bindToStable, input),
   );
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
-  const queries = bindToStable(resolution.metrics);
+  const probes = listStableProbes(input, target, cache);
+  const queries = bindToStable(resolution.metrics).map((query) =>
+    query.probePaths === undefined ? query : { ...query, probePaths: probes.flatMap(({ path }) => path ?? []) },
+  );
   const providerCheck = await checkQueriesAgainstStable(input, source, resolution.metrics, bindToStable);
   const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = providerCheck;
   const { allow } = spec.surroundings;
@@ -142,7 +145,6 @@ const validateMetricsOnce = async (
     readStableSamples(input, source, queries),
     source.readAhead?.(queries, signal),
   ]);
-  const probes = listReleasedContainerProbes(input, target, cache);
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
     .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes));
@@ -194,15 +196,14 @@ const checkQueriesAgainstStable = async (
   return { ...providerCheck, findings: [...confirmedFindings.map(downgradeIfRollback), ...providerCheck.findings] };
 };
 
-/** Lists the health probes of the released containers only, because a sidecar serves its own probes. */
-const listReleasedContainerProbes = (
-  { workload }: MetricsCheckInput,
-  target: Target,
-  cache: ObjectCache,
-): readonly PodProbe[] => {
+/** Lists stable's probes. Those of a sidecar have no path, because only history shows whether they reach the app. */
+const listStableProbes = ({ workload }: MetricsCheckInput, target: Target, cache: ObjectCache): readonly PodProbe[] => {
   const probes = workload.listPods(cache, target, 'stable').slice(0, 1).flatMap(listPodProbes);
   const releasedContainers = target.images.map(({ container }) => container);
-  return probes.filter(({ container }) => releasedContainers.length === 0 || releasedContainers.includes(container));
+  const isReleased = ({ container }: PodProbe): boolean =>
+    releasedContainers.length === 0 || releasedContainers.includes(container);
+  const sidecarProbes = probes.filter((probe) => !isReleased(probe));
+  return [...probes.filter(isReleased), ...sidecarProbes.map((probe) => ({ ...probe, path: null }))];
 };
 
 /**

@@ -117,15 +117,31 @@ export const compileSelector = (text: string): Result<CompiledSelector, string> 
 export const buildRangeQuery = (selector: string, duration: string): string =>
   `${listQuerySelectors(selector)[0]?.text ?? selector}[${duration}]`;
 
+/** Adds label matchers to a selector. Comments and parentheses around the selector are dropped. */
+export const addSelectorMatchers = (selector: string, matchers: readonly string[]): string => {
+  const text = listQuerySelectors(selector)[0]?.text ?? selector;
+  if (matchers.length === 0) return text;
+  const added = matchers.join(', ');
+  return text.includes('{') ? text.replace('{', () => `{${added}, `) : `${text}{${added}}`;
+};
+
 /**
- * Returns the `_sum` selector of a classic histogram. Returns null if the selector does not name a `_bucket` metric, or
- * selects only some buckets.
+ * Returns the `_sum` selector that belongs to a `_bucket` or `_count` selector. Returns null for any other metric, or
+ * if only some buckets are selected.
  */
 export const toHistogramSumSelector = (histogram: string): string | null => {
   const [selector] = listQuerySelectors(histogram);
-  if (selector?.metric?.endsWith('_bucket') !== true || selector.labels.includes('le')) return null;
-  return selector.text.replace(selector.metric, () => `${selector.metric?.slice(0, -'_bucket'.length)}_sum`);
+  const metric = selector?.metric ?? '';
+  if (selector === undefined || !/_(?:bucket|count)$/.test(metric) || selector.labels.includes('le')) return null;
+  return selector.text.replace(metric, () => metric.replace(/_[a-z]+$/, '_sum'));
 };
+
+/** Builds a preset's `requests` or `failures` for a native histogram, which has no `_count` series. */
+export const toNativeHistogramCount = (selector: string): string => `histogram_count(${selector})`;
+
+/** Returns the selector inside `histogram_count(…)`. Any other text is returned as it is. */
+export const unwrapNativeHistogramCount = (text: string): string =>
+  /^histogram_count\((.*)\)$/s.exec(text)?.[1] ?? text;
 
 /** Lists the argument of each `scalar(…)` call in a query. */
 export const listScalarArguments = (query: string): readonly string[] =>

@@ -284,6 +284,28 @@ export const isHttpStatusOrZero = (text: string): boolean => /^(?:0|[1-5](?:\d\d
  */
 export const isClientAbortStatus = (status: string): boolean => status === '499' || status === '0';
 
-/** True for redirects and 4xx statuses, except client aborts. A 304 counts as a success with a cached body. */
+/** The gRPC codes that are neither `OK` nor a server error, such as `PermissionDenied`. They correspond to 4xx. */
+const GRPC_CLIENT_ERROR_NAMES = GRPC_CODE_NAMES.filter(
+  (_, code) => code > 0 && !GRPC_SERVER_ERROR_CODES.includes(code),
+);
+
+/** Returns Go's name for a gRPC code in any spelling, or null if the value is not a gRPC code. */
+export const toGrpcCodeName = (value: string): string | null => {
+  for (const spelling of [GRPC_CODE_NAMES, GRPC_UPPER_CASE_NAMES, GRPC_CODE_NUMBERS])
+    if (spelling.includes(value)) return GRPC_CODE_NAMES[spelling.indexOf(value)] ?? null;
+  return null;
+};
+
+/** True for an HTTP status, a status class, a client abort or the name of a gRPC code. */
+export const isResponseStatus = (text: string): boolean => isHttpStatusOrZero(text) || GRPC_CODE_NAMES.includes(text);
+
+/**
+ * True for redirects, 4xx statuses and their gRPC equivalents, except client aborts. A 304 counts as a success with a
+ * cached body.
+ */
 export const isClientError = (status: string): boolean =>
-  /^[34](?:\d\d|xx)$/.test(status) && status !== '304' && !isClientAbortStatus(status);
+  (/^[34](?:\d\d|xx)$/.test(status) && status !== '304' && !isClientAbortStatus(status)) ||
+  GRPC_CLIENT_ERROR_NAMES.includes(status);
+
+/** All redirect statuses count as one group, because frameworks swap one redirect for another. */
+export const toStatusGroup = (status: string): string => (getHttpStatusClass(status) === 3 ? '3xx' : status);

@@ -1,7 +1,7 @@
 // Builds a report's collapsible sections and its warnings.
 
 import { markdownTable } from 'markdown-table';
-import { type EvidenceSpec, getMetricCalibration } from '../analysis/verdict.ts';
+import { type EvidenceSpec, getMetricCalibration } from '../analysis/comparison/verdict.ts';
 import { withRuleId } from '../findings/finding.ts';
 import { formatObjectRef } from '../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../kube/objects/preview-objects.ts';
@@ -163,7 +163,7 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAn
       ? "the canary's error rate is compared with stable's"
       : `the canary's share of requests slower than ${bounds.map((bound) => formatNumber(bound, spec.unit ?? '')).join(', ')} is compared with stable's`;
 
-  const limits = [`Rollback threshold ${judgement.rollbackOdds}`, `tolerance ${tolerance}x`];
+  const limits = [`Rollback threshold ${judgement.rollbackOdds}`, `tolerance ${Number(tolerance.toFixed(2))}x`];
   if (spec.ceiling !== null) limits.push(`ceiling ${formatRatio(spec.ceiling)}`);
   if (spec.floor !== null) limits.push(`floor ${formatRatio(spec.floor)}`);
 

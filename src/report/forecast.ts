@@ -1,5 +1,5 @@
 import { markdownTable } from 'markdown-table';
-import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
+import { hasTooManyFalsePositives } from '../analysis/forecast/backtest.ts';
 import type {
   Backtest,
   BacktestRemedy,

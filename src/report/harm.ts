@@ -1,7 +1,7 @@
 // Counts the user requests that failed on the canary.
 
-import { findDelayedErrorCountProvider } from '../analysis/providers/planned-buckets.ts';
-import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
+import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
+import { findDelayedErrorCountProvider } from '../analysis/counting/planned-buckets.ts';
 import { REQUESTS_KEY, type RouteCounts, sumCountsOverHttpRoutes, sumMatchingRouteCounts } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import { isClientAbortStatus, isClientError } from '../promql/statuses.ts';
@@ -38,12 +38,17 @@ const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: M
  * Estimates how many requests to the canary got no response. A step's request counts stop one scrape before the step
  * ends, so the rest of the step is extrapolated at the same rate.
  */
-const estimateUnansweredRequests = ({ reason, plan, steps }: Rollout, { traffic }: MetricState): number | null => {
+const estimateUnansweredRequests = (
+  { reason, plan, steps, rechecks = [] }: Rollout,
+  { traffic }: MetricState,
+): number | null => {
   if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
   const missingByStep = traffic.steps.map((stepTraffic) => {
     const { answered, due } = countServedAndExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
     const { verifiedAt = null, endedAt = null } = steps[stepTraffic.step] ?? {};
-    const ms = verifiedAt === null || endedAt === null ? stepTraffic.ms : endedAt - verifiedAt;
+    // A step that ended in a recheck had no traffic from the start of that recheck.
+    const withdrawnAt = rechecks.find(({ restoredAt }) => restoredAt === null)?.since ?? Number.POSITIVE_INFINITY;
+    const ms = verifiedAt === null || endedAt === null ? stepTraffic.ms : Math.min(endedAt, withdrawnAt) - verifiedAt;
     return (due - answered) * Math.max(1, ms / stepTraffic.ms);
   });
   return Math.max(0, Math.round(missingByStep.reduce((sum, count) => sum + count, 0)));

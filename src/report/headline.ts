@@ -1,8 +1,9 @@
-import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
+import { hasTooManyFalsePositives } from '../analysis/forecast/backtest.ts';
 import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
 import { hasConfigPosition } from '../findings/position.ts';
 import { getRollbackRisk } from '../findings/rollback-risk.ts';
 import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
+import { LOGS_METRIC_NAME } from '../model/logs.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../model/outcome.ts';
 import type { Plan } from '../model/plan.ts';
 import { PODS_METRIC_NAME } from '../model/pod-health.ts';
@@ -105,7 +106,8 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
 const findMainPlanWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
   const { placebo = null, metrics = [] } = foresight ?? {};
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
-  if (plan.metrics.length === 0 && !plan.engine && !plan.load) return 'but only pod readiness is checked';
+  if (plan.metrics.length === 0 && !plan.engine && !plan.load && !plan.judgement.logs)
+    return 'but only pod readiness is checked';
   if (placebo?.kind === 'replayed' && hasTooManyFalsePositives(placebo.rolledBack, placebo.releases))
     return 'but the backtest shows too many false positives';
   if (decidingMetrics.length > 0 && decidingMetrics.every((metric) => metric.kind === 'known' && metric.cost === null))
@@ -198,6 +200,8 @@ const formatStepPosition = (rollout: Rollout): string =>
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { to }] = [formatRollbackTargetVersion(rollout), formatOldAndNewVersion(rollout.plan)];
+  if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.finishedAt === null)
+    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.rechecks?.at(-1)?.reason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
     case 'preparing':
       return buildStartingHeadline(rollout);
@@ -248,7 +252,7 @@ const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pe
 const describeCanaryHealth = (rollout: Rollout): string => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
   if (rollout.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
-  if (rollout.plan.metrics.length === 0) return 'its pods are ready';
+  if (rollout.plan.metrics.length === 0 && !rollout.plan.judgement.logs) return 'its pods are ready';
   return metrics.every(isMetricUnanalysed) ? 'waiting for metrics' : 'healthy so far';
 };
 
@@ -290,6 +294,7 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
   if (hasStageFlag(stage, 'isFallbackToCanary'))
     return inlineText`${shareText}halting; the canary keeps the traffic that it can serve`;
   if (hasStageFlag(stage, 'isTrafficReturn')) return inlineText`${shareText}shifting traffic to the updated stable`;
+  if (hasStageFlag(stage, 'isFullLoad')) return inlineText`${shareText}analysing it at full load`;
   if (rollout.committedAt === null) return inlineText`${shareText}preparing to update stable`;
   return inlineText`${shareText}cleaning up`;
 };
@@ -300,6 +305,7 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
  */
 const formatReasonSuffix = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, now: Ms): InlineText => {
   if (reason === null) return inlineText``;
+  if (reason.cause === 'oom-killed') return inlineText`: the canary ran out of memory (OOMKilled)`;
   if (reason.code === 'metric-failed' && reason.metric !== null)
     return inlineText`: ${describeFailedMetric(plan.metrics, reason.metric, reason.cause)}`;
   return inlineText`: ${formatReasonClause(reason, now)}`;
@@ -344,7 +350,8 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
 
 /** Describes how far the rollout had come when it was rolled back, such as `at 20% after 3m`. */
 const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string): InlineText => {
-  const weight = rollout.committedAt === null ? (getLatestStepRecord(rollout)?.weight ?? null) : ALL_TRAFFIC;
+  const hadAllTraffic = rollout.committedAt !== null || rollout.hadAllTraffic === true;
+  const weight = hadAllTraffic ? ALL_TRAFFIC : (getLatestStepRecord(rollout)?.weight ?? null);
   if (weight === null || rollout.traffic.firstAt === null)
     return inlineText`after ${durationText}, before it had traffic`;
   const share = isCountingMatchedUserTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
@@ -467,6 +474,7 @@ const describeFailedMetric = (specs: readonly MetricSpec[], name: string, cause?
   if (cause !== undefined) return inlineText`${CAUSE_TEXTS[cause]} (${inlineCode(name)})`;
   const kind = specs.find((spec) => spec.name === name)?.kind;
   if (kind === undefined && name === PODS_METRIC_NAME) return inlineText`its pods keep restarting or failing probes`;
+  if (kind === undefined && name === LOGS_METRIC_NAME) return inlineText`it logs more errors than stable`;
   const loadFailure = kind === undefined ? describeLoadFailure(name) : null;
   if (loadFailure !== null) return loadFailure;
   if (kind === 'latency') return inlineText`latency too high (${inlineCode(name)})`;

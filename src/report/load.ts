@@ -1,6 +1,6 @@
 // Describes the requests that the `load` input generates, for the plan, the report and the `result` output.
-import { sumLoadCounts } from '../analysis/load.ts';
-import { formatFailureRates } from '../analysis/verdict-text.ts';
+import { sumLoadCounts } from '../analysis/comparison/load.ts';
+import { formatFailureRates } from '../analysis/comparison/verdict-text.ts';
 import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../model/load.ts';
 import type { RequestCounts } from '../model/metric.ts';
 import type { Plan } from '../model/plan.ts';

@@ -4,8 +4,8 @@ import {
   findDelayedMetricsProviderToAwait,
   getMaxMetricsBucketWaitPerRollout,
   getMaxMetricsBucketWaitPerStep,
-} from '../analysis/providers/planned-buckets.ts';
-import { computeMinStepDuration } from '../analysis/query-windows.ts';
+} from '../analysis/counting/planned-buckets.ts';
+import { computeMinStepDuration } from '../analysis/thresholds/query-windows.ts';
 import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
@@ -25,6 +25,7 @@ import { toMarkdownCodeBlock } from './escape.ts';
 import { buildForecastSections } from './forecast.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
+import { describePlannedLogsCheck } from './logs.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-diagnostics.ts';
 import { describePlannedPreview } from './preview.ts';
@@ -209,6 +210,7 @@ const describeRolloutPolicies = (plan: Plan): readonly string[] => {
     describePlannedApprovals(plan),
     describeDirectScraping(plan),
     describePlannedPodHealthCheck(plan),
+    describePlannedLogsCheck(plan),
     describeInPlacePromotion(plan),
     describePlannedPreview(plan),
     describePlannedSmokeTests(plan),

@@ -1,4 +1,4 @@
-import { describePodFailures, findPodHealthRollbackReason } from '../analysis/pods.ts';
+import { describePodFailures, findPodHealthRollbackReason } from '../analysis/pods/pods.ts';
 import type { Plan } from '../model/plan.ts';
 import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../model/pod-diagnostics.ts';
 import { PODS_METRIC_NAME } from '../model/pod-health.ts';
@@ -83,13 +83,13 @@ const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | u
   );
 
 const describePodHealthProblems = ({ pods, plan: { judgement }, reason }: Rollout): InlineText | null => {
-  const text = pods === undefined ? null : describePodFailures(pods);
-  if (pods === undefined || text === null || reason?.metric === PODS_METRIC_NAME) return null;
+  if (pods === undefined || reason?.metric === PODS_METRIC_NAME) return null;
   const name = boldText(inlineText`${PODS_METRIC_NAME}`);
   const verdict = judgement.pods === 'dry-run' ? findPodHealthRollbackReason(pods, judgement) : null;
-  return verdict === null
-    ? inlineText`${name}: ${messageToInlineText(text)}.`
-    : inlineText`Dry run: ${name} would have triggered a rollback: ${messageToInlineText(verdict)}.`;
+  if (verdict !== null)
+    return inlineText`Dry run: ${name} would have triggered a rollback: ${messageToInlineText(verdict)}.`;
+  const text = describePodFailures(pods);
+  return text === null ? null : inlineText`${name}: ${messageToInlineText(text)}.`;
 };
 
 const formatCpuAndMemory = ({ cpu, memory }: PodResourceUsage): string =>

@@ -1,6 +1,6 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
-import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/slowdown.ts';
-import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
+import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/comparison/slowdown.ts';
+import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -17,7 +17,7 @@ import {
 } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { LatencySpec } from '../model/spec.ts';
-import { isClientAbortStatus, isClientError, isHttpStatusOrZero } from '../promql/statuses.ts';
+import { isClientAbortStatus, isClientError, isResponseStatus } from '../promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../util/format.ts';
 import type { VersionRole } from '../util/units.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
@@ -35,9 +35,7 @@ const MAX_ROUTES_SHOWN = 3;
 const MIN_SIGNIFICANT_REQUESTS = 20;
 
 const formatStatusDistribution = (counts: RouteCounts): string => {
-  const statuses = [...new Set(Object.keys(counts).map((key) => parseRouteCountKey(key)[0]))].filter(
-    isHttpStatusOrZero,
-  );
+  const statuses = [...new Set(Object.keys(counts).map((key) => parseRouteCountKey(key)[0]))].filter(isResponseStatus);
   const statusCounts = statuses
     .map((status) => ({ status, count: sumCountsOverHttpRoutes(counts, status) }))
     .filter(({ count }) => count > 0);
@@ -170,13 +168,15 @@ const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: numb
   return formatNumber(Number((lower.bound + fraction * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
 };
 
+const hasBuckets = (counts: RouteCounts): boolean => listHistogramBoundsInCounts(counts).length > 0;
+
 /**
- * Formats one version's latency quantile over the rollout. Returns null if it had no requests, or if the histogram's
- * unit is unknown.
+ * Formats one version's latency quantile over the rollout. Returns null if it had no requests, or if the histogram
+ * has no buckets or no known unit.
  */
 export const formatLatencyQuantile = (spec: LatencySpec, counts: RouteCounts, rank: number): string | null => {
   const unitMs = getMsPerHistogramUnit(spec);
-  return unitMs === null || sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0
+  return unitMs === null || sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0 || !hasBuckets(counts)
     ? null
     : formatHistogramQuantile(counts, rank, unitMs);
 };
@@ -186,11 +186,15 @@ const computeMeanLatency = (counts: RouteCounts): number =>
 
 const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
   if (sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
-  const mean =
-    computeMeanLatency(counts) > 0
-      ? `, mean ${formatNumber(Number((computeMeanLatency(counts) * unitMs).toPrecision(2)), 'ms')}`
-      : '';
-  return `p50 ${formatHistogramQuantile(counts, 0.5, unitMs)}, p99 ${formatHistogramQuantile(counts, 0.99, unitMs)}${mean}`;
+  const figures: string[] = [];
+  if (hasBuckets(counts))
+    figures.push(
+      `p50 ${formatHistogramQuantile(counts, 0.5, unitMs)}`,
+      `p99 ${formatHistogramQuantile(counts, 0.99, unitMs)}`,
+    );
+  const meanMs = computeMeanLatency(counts) * unitMs;
+  if (meanMs > 0) figures.push(`mean ${formatNumber(Number(meanMs.toPrecision(2)), 'ms')}`);
+  return figures.join(', ');
 };
 
 const describeLatencyComparison = (
@@ -217,7 +221,7 @@ const describeLatencyComparison = (
       ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,
     isSlower
-      ? inlineText`⚠️ The canary's mean latency is clearly higher. The histogram cannot tell whether that lasts, or its buckets are too wide to show it.`
+      ? inlineText`⚠️ The canary's mean latency is clearly higher. The analysis could not confirm that this lasts.`
       : null,
   ];
 };

@@ -61,7 +61,12 @@ const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
     return traffic.wayBackSentAt === null
       ? null
       : inlineText`The rollback to ${from} was sent at ${formatTime(traffic.wayBackSentAt)} and is not confirmed yet.`;
-  const start = getLatestStepRecord(rollout)?.endedAt ?? traffic.wayBackSentAt;
+  const recheck = rollout.rechecks?.at(-1);
+  if (recheck?.outcome != null && recheck.restoredAt === null && isTrafficConfirmedOnStable(rollout))
+    return inlineText`All traffic is on ${from} again, since the recheck at ${formatTime(recheck.since)}.`;
+  // A step that passed had ended before the verdict.
+  const step = getLatestStepRecord(rollout);
+  const start = step?.verdict === 'passed' ? traffic.wayBackSentAt : (step?.endedAt ?? traffic.wayBackSentAt);
   const since = wasRolloutAborted(rollout) ? 'the abort' : 'the verdict';
   const durationText =
     start === null ? '' : ` (${formatPreciseDuration(traffic.wayBackDoneAt - start)} after ${since})`;

@@ -1,8 +1,9 @@
 // Builds the always-visible lines of a rollout report.
 
-import { formatFailureRates } from '../analysis/verdict-text.ts';
+import { formatFailureRates } from '../analysis/comparison/verdict-text.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
+import { LOGS_METRIC_NAME } from '../model/logs.ts';
 import type { ContainerImage } from '../model/plan.ts';
 import type { Rollout, UnanalysedPeriod, Wait } from '../model/rollout.ts';
 import { findRouterNeedForReadyStablePod } from '../model/serving.ts';
@@ -21,6 +22,7 @@ import {
   messageToInlineText,
 } from './inline.ts';
 import { describeLoadResults } from './load.ts';
+import { describeLogsResult } from './logs.ts';
 import { formatClockMinute, formatClockTime, formatUtcTimeToMinute, formatUtcTimeToSecond } from './numbers.ts';
 import { adviseKeepingStablePodReady } from './outage.ts';
 import { explainMetricFailure, renderRollbackSummary } from './rollback.ts';
@@ -233,6 +235,7 @@ const renderOutcomeSummary = (rollout: Rollout): string => {
       return renderBulletList([
         ...describeMetricComparisons(rollout),
         ...describeLoadResults(rollout),
+        ...describeLogsResult(rollout),
         describePromotedImage(rollout),
         describeCompletedCleanup(rollout),
       ]);
@@ -261,15 +264,17 @@ const describeMetricComparisons = (rollout: Rollout): readonly InlineText[] => {
 };
 
 /** Describes the rollbacks that dry-run metrics would have triggered. */
-export const describeDryRunRollbacks = ({ plan, metrics }: Rollout): readonly InlineText[] =>
-  metrics.flatMap(({ name, wouldHave }): readonly InlineText[] => {
-    if (wouldHave === null) return [];
-    const weight = plan.steps[wouldHave.step]?.weight;
-    const at = weight === undefined ? '' : ` at ${formatWeight(weight)}`;
-    return [
-      inlineText`Dry run: ${boldText(inlineText`${name}`)} would have triggered a rollback${at}, ${formatTime(wouldHave.at)}: ${messageToInlineText(wouldHave.explanation)}.`,
-    ];
-  });
+export const describeDryRunRollbacks = ({ plan, metrics, logs }: Rollout): readonly InlineText[] =>
+  [...metrics, { name: LOGS_METRIC_NAME, wouldHave: logs?.wouldHave ?? null }].flatMap(
+    ({ name, wouldHave }): readonly InlineText[] => {
+      if (wouldHave === null) return [];
+      const weight = plan.steps[wouldHave.step]?.weight;
+      const at = weight === undefined ? '' : ` at ${formatWeight(weight)}`;
+      return [
+        inlineText`Dry run: ${boldText(inlineText`${name}`)} would have triggered a rollback${at}, ${formatTime(wouldHave.at)}: ${messageToInlineText(wouldHave.explanation)}.`,
+      ];
+    },
+  );
 
 export const renderDryRunResults = (rollout: Rollout): readonly string[] => {
   const { plan, phase } = rollout;

@@ -2,6 +2,7 @@
 
 import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
 import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
+import { LOGS_METRIC_NAME } from '../model/logs.ts';
 import type { RunOutcome } from '../model/outcome.ts';
 import type { ContainerImage, Plan, PlannedStep, Target } from '../model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
@@ -118,6 +119,12 @@ export const VERIFICATION_LEVEL_TEXTS: Readonly<Record<VerificationLevel, string
 };
 
 export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => rollout.steps.at(-1) ?? null;
+
+export type MetricColumn = Pick<MetricSpec, 'name' | 'kind'>;
+
+/** Lists the metrics that have a value in each step. `preset: logs` has a rate, which is shown like a query's value. */
+export const listMetricColumns = ({ plan }: Rollout): readonly MetricColumn[] =>
+  plan.judgement.logs === undefined ? plan.metrics : [...plan.metrics, { name: LOGS_METRIC_NAME, kind: 'measured' }];
 
 export const findStepMetric = (step: StepRecord | null, name: string | null): StepMetric | null =>
   step?.metrics.find((metric) => metric.name === name) ?? null;

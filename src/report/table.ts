@@ -16,7 +16,13 @@ import {
   joinInlineText,
 } from './inline.ts';
 import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
-import { findMostUrgentWait, formatCohortOrMirrorSuffix, isLatencyMetric } from './subject.ts';
+import {
+  findMostUrgentWait,
+  formatCohortOrMirrorSuffix,
+  isLatencyMetric,
+  listMetricColumns,
+  type MetricColumn,
+} from './subject.ts';
 
 /**
  * Only this many metrics fit into the step table of a pull request comment. The other metrics appear in the report's
@@ -27,7 +33,7 @@ const MAX_NAME_LENGTH = 60;
 
 /** Renders the table with one row per step. A step that has not started shows only its weight. */
 export const renderStepTable = (rollout: Rollout): string => {
-  const metrics = rollout.plan.metrics.slice(0, MAX_METRIC_COLUMNS);
+  const metrics = listMetricColumns(rollout).slice(0, MAX_METRIC_COLUMNS);
   const header = [
     '',
     'Weight',
@@ -98,7 +104,7 @@ const buildStartedStepCells = (
   rollout: Rollout,
   record: StepRecord,
   plannedStep: PlannedStep | null,
-  metrics: readonly MetricSpec[],
+  metrics: readonly MetricColumn[],
 ): readonly InlineText[] => {
   const isRunning = record.verdict === 'running';
   const wait = isRunning ? findCurrentWaitKind(rollout) : null;

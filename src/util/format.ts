@@ -24,7 +24,7 @@ export const formatRate = (part: number, whole: number): string =>
 export const formatNumber = (value: number, unit: string): string => {
   if (unit === 's' && Math.abs(value) < 1) return `${Number((value * 1000).toPrecision(3))} ms`;
   const text = Math.abs(value) >= 1000 ? formatCount(value) : String(Number(value.toPrecision(3)));
-  return unit === '' || unit === '%' ? `${text}${unit}` : `${text} ${unit}`;
+  return unit === '' || unit === '%' || unit === '/min' ? `${text}${unit}` : `${text} ${unit}`;
 };
 
 /** Formats a duration in the notation of kubectl and the action's inputs, such as `45s`, `2m25s` or `1h5m`. */

@@ -68,7 +68,8 @@ describe.concurrent('a release that fails requests', () => {
   test(
     'returns traffic to stable with the first write of a rollback',
     inShop({ post: true, rps: 200 }, async (shop) => {
-      const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC });
+      // In a short step, the canary would be scaled for the next weight before the verdict.
+      const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '60s' });
       const writes = shop.cluster.writes().filter(({ resource }) => !['configmaps', 'leases'].includes(resource));
       const shiftIndex = writes.findIndex((call) =>
         listWeightOperations(call).some(({ path, value }) => path.endsWith('/1/weight') && value !== 0),

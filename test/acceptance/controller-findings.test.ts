@@ -41,6 +41,13 @@ describe('pre-flight rules for a Flagger Canary', () => {
   );
 
   test(
+    'rejects `preset: logs`',
+    inControllerShop('Flagger', async (shop) => {
+      expectRejectedByRule(shop, await shop.start({ metrics: '- preset: logs' }).ended, 'controller-logs-preset');
+    }),
+  );
+
+  test(
     'warns about a Canary with `skipAnalysis`',
     inControllerShop('Flagger', async (shop) => {
       patchCustomResource(shop, { spec: { skipAnalysis: true } });

@@ -102,6 +102,80 @@ describe('pods that restart', () => {
   );
 });
 
+describe('pods that are OOM-killed', () => {
+  const oomKillPods = (shop: Shop, pods = listPodMetadata(shop).filter(isCanaryPod).slice(0, 1)): void => {
+    for (const { name } of pods) shop.restart('shop', name, 'OOMKilled');
+  };
+  const OOM_HEADLINE = /rolled back.*ran out of memory \(OOMKilled\)/;
+
+  test.each([[{}], [{ route: 'replicas' }], [{ weights: '50' }]])('rolls back at the first kill: %o', (inputs) =>
+    inShop({}, async (shop) => {
+      const release = await shop.release(
+        { ...NO_METRICS_PROVIDER, ...inputs },
+        { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => oomKillPods(shop)) },
+      );
+
+      expectStatus(release, 'rolled-back', 'metric-failed', 1);
+      expect(release.summary).toMatch(OOM_HEADLINE);
+    })(),
+  );
+
+  test(
+    'names the kill as the cause if failed requests started the rollback',
+    inShop({ rps: 100 }, async (shop) => {
+      const release = await shop.release(
+        { image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '5m' },
+        { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => oomKillPods(shop)) },
+      );
+
+      expectStatus(release, 'rolled-back', 'metric-failed', 1);
+      expect(release.result.reason).toMatch(/OOMKilled.*First symptom/);
+    }),
+  );
+
+  test(
+    'rolls back a Flagger release at the first kill',
+    inControllerShop('Flagger', async (shop) => {
+      const running = await shop.underWay({ image: GOOD_IMAGE });
+      await letTimePass(3_000);
+      oomKillPods(
+        shop,
+        listPodMetadata(shop).filter(({ name }) => !name.includes('primary')),
+      );
+      const release = await running.ended;
+
+      expectStatus(release, 'rolled-back', 'metric-failed', 1);
+      expect(release.summary).toMatch(/^#.*rolled back.*was OOMKilled/m);
+    }),
+  );
+
+  test(
+    'promotes the canary if stable was OOM-killed shortly before the rollout',
+    inShop({}, async (shop) => {
+      oomKillPods(shop, listPodMetadata(shop).slice(0, 1));
+      const release = await shop.release(NO_METRICS_PROVIDER, {
+        onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => oomKillPods(shop)),
+      });
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.summary).toContain('last: OOMKilled');
+    }),
+  );
+
+  test(
+    'only reports the kill with `dry-run`',
+    inShop({}, async (shop) => {
+      const release = await shop.release(
+        { ...NO_METRICS_PROVIDER, metrics: '- preset: pods\n  dry-run: true' },
+        { onLine: onFirstMatchingLine(HOLDING_WEIGHT, () => oomKillPods(shop)) },
+      );
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.summary).toMatch(/would have triggered a rollback.*OOMKilled/);
+    }),
+  );
+});
+
 describe('pod logs and resource usage in the report', () => {
   const ERROR_LOG_LINE = '×, new) level=error msg="order 4711: column discount does not exist"';
 

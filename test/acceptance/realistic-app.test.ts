@@ -2,19 +2,7 @@
 // ten seeds.
 import { describe, expect, test } from 'vitest';
 import { type AppReleaseResult, runAppScenario, runWithRealisticApp } from '../sandbox/app/release.ts';
-import type { Scenario } from '../sandbox/app/scenario.ts';
-import { APP_SCENARIOS, EXPORTER_SCENARIOS } from '../sandbox/app/scenarios.ts';
-
-const getScenario = (name: string, overrides: Partial<Scenario> = {}): Scenario => {
-  const scenario = [...APP_SCENARIOS, ...EXPORTER_SCENARIOS].find((candidate) => candidate.name === name);
-  if (scenario === undefined) throw new Error(`no scenario ${name}`);
-  return { ...scenario, ...overrides };
-};
-
-const parseResultWithLastWeight = ({ run }: AppReleaseResult) => {
-  const result = JSON.parse(run.outputs['result'] ?? 'null');
-  return { ...result, weight: result.steps.at(-1)?.weight };
-};
+import { getScenario, parseResultWithLastWeight } from './realistic-scenarios.ts';
 
 /** Returns the part of the summary above the table of steps. */
 const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.split('\n|')[0] ?? '';
@@ -35,6 +23,10 @@ describe('a bad release of the realistic application', () => {
     ['traefik/overloads-errors', 2, 'metric-failed', 50],
     ['traefik/3x-slower', 1, 'metric-failed', 20],
     ['bound-500ms/450ms-to-550ms', 2, 'metric-failed', 20],
+    ['grpc-all-refused', 1, 'metric-failed', 5],
+    ['10x-slower-without-buckets', 2, 'metric-failed', 5],
+    ['3x-slower-beside-long-polls', 1, 'metric-failed', 50],
+    ['hangs-50%', 1, 'metric-failed', 20],
     ['500-for-all-0.05rps', 2, 'metric-no-data', 80],
   ])('rolls back %s (seed %i) with %s, at %i %% at the latest', async (name, seed, reasonCode, weight) => {
     const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), seed));
@@ -68,6 +60,10 @@ describe('a good release of the realistic application', () => {
     ['traefik/equal-0.2rps', 1],
     ['new-slow-route', 2],
     ['other-buckets', 2],
+    ['fixes-a-fast-failing-route', 2],
+    ['turns-500-into-400', 1],
+    ['equal-without-buckets', 1],
+    ['equal-few-sticky-clients', 1],
   ])('promotes the healthy scenario %s (seed %i)', async (name, seed) => {
     expect(parseResultWithLastWeight(await runAppScenario(getScenario(name), seed))).toMatchObject({
       status: 'promoted',

@@ -3,14 +3,15 @@ import { BENCH_METRICS_SETUPS, runTimedGoodRelease } from '../bench/waits/releas
 import { virtualAction } from '../virtual-world.ts';
 
 /**
- * Each limit includes 5 s in which the sandbox's gateway settles; `npx node test/bench/waits.ts --stages` breaks down
+ * Each limit includes the check at full load, and 5 s in which the sandbox's gateway settles.
+ * `npx node test/bench/waits.ts --stages` breaks down
  * the rest. With frequent scrapes, the overhead depends on when Prometheus discovers the new pods. `laterMs` is a start
  * time at which it does so quickly, with about 200 ms of margin on either side.
  */
 const MAX_OVERHEADS = [
-  { way: BENCH_METRICS_SETUPS.counted, laterMs: 4_400, seconds: 17.5 },
-  { way: BENCH_METRICS_SETUPS.query, laterMs: 1_700, seconds: 16 },
-  { way: BENCH_METRICS_SETUPS.slowWindow, laterMs: 0, seconds: 125 },
+  { way: BENCH_METRICS_SETUPS.counted, laterMs: 4_400, seconds: 22 },
+  { way: BENCH_METRICS_SETUPS.query, laterMs: 1_700, seconds: 20 },
+  { way: BENCH_METRICS_SETUPS.slowWindow, laterMs: 0, seconds: 146 },
   { way: BENCH_METRICS_SETUPS.slowPlain, laterMs: 0, seconds: 77 },
 ] as const;
 

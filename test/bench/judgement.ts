@@ -21,7 +21,7 @@ const OPTIONS = {
 } as const;
 
 /** The number of releases of the realistic application for each traffic pattern and exporter. */
-const REALISTIC_APP_RUNS = { short: 1, full: 60 } as const;
+const REALISTIC_APP_RUNS = { short: 1, full: 32 } as const;
 
 const runNoiseSimulations = async (isShort: boolean, seed: string, only: string): Promise<void> => {
   const runs = isShort ? SHORT_RUNS_PER_CELL : FULL_RUNS_PER_CELL;

@@ -1,7 +1,7 @@
 // Compares the shipped bundle with real Flagger and Argo Rollouts, using the same app, traffic, proxy, Prometheus and
 // steps.
 //
-// `npx node test/bench/rivals.ts [-- --runs 5 --good 20 --lanes 2 --seed WORD --only KEY,KEY --bad fifty,five]`
+// `npx node test/bench/rivals.ts [-- --runs 5 --good 20 --lanes 2 --seed WORD --only KEY,KEY --bad KEY,KEY]`
 //
 // `--runs` is the number of runs of each bad release, and `--good` that of the good release. `--lanes` is the number of
 // apps per contender that run good releases at the same time. Each result is printed as it arrives.
@@ -27,6 +27,7 @@ import {
   defaultActionContender,
   directScrapeContender,
   mirroringContender,
+  presetContender,
   prometheusOnlyContender,
 } from './rivals/action.ts';
 import { createArgoContender } from './rivals/argo.ts';
@@ -36,7 +37,7 @@ import {
   type ContenderOutcome,
   type InstalledContenderApp,
 } from './rivals/contender.ts';
-import { flaggerContender } from './rivals/flagger.ts';
+import { createFlaggerContender } from './rivals/flagger.ts';
 import { startCpuLoadMeasurement } from './rivals/machine.ts';
 import {
   BENCH_RELEASE_KINDS,
@@ -50,18 +51,23 @@ import { type ContenderTraffic, startContenderTraffic } from './rivals/users.ts'
 import { withActionAnalysis } from './rivals/with-action-analysis.ts';
 
 const CONTENDERS: readonly Contender[] = [
-  flaggerContender,
+  createFlaggerContender(),
+  createFlaggerContender('2xx'),
   createArgoContender(10),
+  createArgoContender(10, '2xx'),
   createArgoContender(2),
-  ...[flaggerContender, createArgoContender(10)].map(withActionAnalysis),
+  ...[createFlaggerContender(), createArgoContender(10)].map(withActionAnalysis),
   defaultActionContender,
+  presetContender,
   prometheusOnlyContender,
   directScrapeContender,
   mirroringContender,
 ];
 
-/** The wait after a verdict, until the canary's last responses have arrived and its pods are gone. */
-const SETTLE_MS = 8000;
+const BAD_RELEASE_KINDS = BENCH_RELEASE_KINDS.filter(({ key }) => key !== 'good');
+
+/** The wait after a verdict, until the canary's last requests have ended or timed out, and its pods are gone. */
+const SETTLE_MS = 12_000;
 /** How long stable serves traffic before its first release. */
 const WARM_UP_MS = 30_000;
 
@@ -78,7 +84,7 @@ const readBenchmarkOptions = (): BenchmarkOptions => {
   const { values } = parseArgs({
     options: {
       runs: { type: 'string', default: '5' },
-      bad: { type: 'string', default: 'fifty,five' },
+      bad: { type: 'string', default: BAD_RELEASE_KINDS.map(({ key }) => key).join() },
       good: { type: 'string', default: '20' },
       lanes: { type: 'string', default: '2' },
       seed: { type: 'string', default: String(Math.floor(Date.now() / 1000) % 100_000) },
@@ -92,25 +98,26 @@ const readBenchmarkOptions = (): BenchmarkOptions => {
   }
   const contenders = CONTENDERS.filter(({ key }) => keys.includes(key));
   const [runs, good, lanes] = [Number(values.runs), Number(values.good), Number(values.lanes)];
-  const bad = BENCH_RELEASE_KINDS.filter(({ key }) => key !== 'good' && values.bad.split(',').includes(key));
+  const bad = BAD_RELEASE_KINDS.filter(({ key }) => values.bad.split(',').includes(key));
   if (bad.length !== values.bad.split(',').length)
-    throw new Error(`--bad takes fifty, five or both, not ${values.bad}`);
+    throw new Error(`--bad takes any of ${BAD_RELEASE_KINDS.map(({ key }) => key)}, not ${values.bad}`);
   return { contenders, bad, runs, good, lanes, seed: values.seed };
 };
 
 /** One contender's app in its own namespace, with the traffic sent to it. */
 interface Lane {
   readonly contender: Contender;
+  readonly namespace: string;
   readonly installed: InstalledContenderApp;
   readonly users: ContenderTraffic;
 }
 
-const setUpAppWithTraffic = async (context: SuiteContext, contender: Contender, laneNumber: number): Promise<Lane> => {
-  const namespace = `${contender.key}-${laneNumber}`;
+const setUpAppWithTraffic = async (context: SuiteContext, contender: Contender, suffix: string): Promise<Lane> => {
+  const namespace = `${contender.key}-${suffix}`;
   const installed = await contender.install(context, namespace);
   const users = await startContenderTraffic(installed, `${context.seed} ${namespace}`);
   await waitForPrometheusSamples({ namespace });
-  return { contender, installed, users };
+  return { contender, namespace, installed, users };
 };
 
 /** Sets up one app for each contender, and waits until stable has warmed up. */
@@ -119,7 +126,9 @@ const setUpAppPerContender = async (
   { contenders }: BenchmarkOptions,
   laneNumber: number,
 ): Promise<readonly Lane[]> => {
-  const lanes = await Promise.all(contenders.map((contender) => setUpAppWithTraffic(context, contender, laneNumber)));
+  const lanes = await Promise.all(
+    contenders.map((contender) => setUpAppWithTraffic(context, contender, `${laneNumber}`)),
+  );
   await sleep(WARM_UP_MS);
   return lanes;
 };
@@ -138,6 +147,7 @@ const startLaneRelease = (
 ): PendingRelease => {
   const version = `${kind.key}${turn}${kind.tag}`;
   const lostBefore = users.lost();
+  users.blameTimeoutsOn(version);
   const verdict = installed
     .release(version)
     .catch((error): ContenderOutcome => ({ verdict: 'no verdict', reason: String(error) }));
@@ -145,6 +155,8 @@ const startLaneRelease = (
     const outcome = await verdict;
     await sleep(SETTLE_MS);
     const result = { contender, kind, ...outcome, ...users.of(version), lost: users.lost() - lostBefore };
+    // The app now runs the bad version and will be replaced. Its hanging requests would slow down the other contenders.
+    if (kind.key !== 'good' && outcome.verdict !== 'rolled-back') await users.end();
     console.log(`${kind.description} (${turn}): ${formatContenderResult(result)}`);
     return result;
   };
@@ -189,14 +201,39 @@ const stopAllTraffic = async (lanes: readonly Lane[]): Promise<void> => {
   console.log(`      load generator: late by at most ${maxDelayMs} ms, p99 at most ${p99} ms, ${notSent} not sent`);
 };
 
+/** Gives a new app to each contender that did not roll back, so that every release starts from a healthy stable. */
+const replaceBrokenApps = async (
+  context: SuiteContext,
+  lanes: readonly Lane[],
+  results: readonly ContenderResult[],
+  suffix: string,
+): Promise<Lane[]> => {
+  const isBroken = ({ contender }: Lane): boolean =>
+    results.some((result) => result.contender === contender && result.verdict !== 'rolled-back');
+  if (!lanes.some(isBroken)) return [...lanes];
+  const newLanes = await Promise.all(
+    lanes.map(async (lane) => {
+      if (!isBroken(lane)) return lane;
+      await context.stack.kubectl(['delete', 'namespace', lane.namespace, '--wait=false']);
+      return setUpAppWithTraffic(context, lane.contender, suffix);
+    }),
+  );
+  await sleep(WARM_UP_MS);
+  return newLanes;
+};
+
 const runAllReleases = async (
   context: SuiteContext,
   options: BenchmarkOptions,
 ): Promise<readonly ContenderResult[]> => {
   const results: ContenderResult[] = [];
-  const lanes = [...(await setUpAppPerContender(context, options, 1))];
+  let lanes = [...(await setUpAppPerContender(context, options, 1))];
   for (const kind of options.bad) {
-    for (let turn = 1; turn <= options.runs; turn += 1) results.push(...(await releaseSequentially(lanes, kind, turn)));
+    for (let turn = 1; turn <= options.runs; turn += 1) {
+      const turnResults = await releaseSequentially(lanes, kind, turn);
+      results.push(...turnResults);
+      lanes = await replaceBrokenApps(context, lanes, turnResults, `${kind.key}${turn}`);
+    }
     console.log(`\n${formatContenderTable(results)}\n`);
   }
   const [good] = BENCH_RELEASE_KINDS.filter(({ key }) => key === 'good');

@@ -7,7 +7,7 @@ import type { ClusterPace } from './cluster/context.ts';
 import { PODS } from './cluster/context.ts';
 import type { SandboxCluster } from './cluster/index.ts';
 import { startCluster } from './cluster/index.ts';
-import { restartContainers } from './cluster/kubelet.ts';
+import { restartContainers, type TerminationReason } from './cluster/kubelet.ts';
 import type { KubeObject } from './cluster/objects.ts';
 import { findStoredObject, listStoredObjects } from './cluster/store.ts';
 import type { ExposedSample } from './counters.ts';
@@ -49,7 +49,7 @@ export interface Sandbox {
   /** Backfills the ready pods' counters and Prometheus, as if the pods had served traffic for a while. */
   past(options: BackfillOptions): void;
   /** Restarts the process in a pod, which resets its counters to zero. */
-  restart(namespace: string, pod: string): void;
+  restart(namespace: string, pod: string, reason?: TerminationReason): void;
   /** Runs the action with this sandbox's kubeconfig and mock GitHub, unless the options override them. */
   run(options: ActionBundleOptions): Promise<RunResult>;
   stop(): Promise<void>;
@@ -122,11 +122,11 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
     kubeconfigPath,
     until: waitUntil,
     measured: () => waitUntil('Prometheus samples of user requests', () => countScrapes(prometheus) >= 3),
-    restart: (podNamespace, name) => {
+    restart: (podNamespace, name, reason = 'Error') => {
       const pod = findStoredObject(cluster.context.store, PODS, podNamespace, name);
       if (pod === undefined) throw new Error(`there is no pod ${podNamespace}/${name}`);
       traffic.counters.delete(pod.metadata.uid ?? '');
-      restartContainers(cluster.context, pod);
+      restartContainers(cluster.context, pod, reason);
     },
     past: (options) => backfillHistory(cluster, traffic, prometheus, options),
     ready: (deploymentNamespace, deployment, timeoutMs) =>

@@ -8,6 +8,7 @@ import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { stripImageTagAndDigest } from '../../kube/objects/image-name.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
+import { LOGS_PRESET } from '../../model/logs.ts';
 import { computeCanaryShareOfPods, explainTooFewPodsForFirstWeight } from '../../model/pod-share.ts';
 import { buildInvalidConfigRejection } from '../../model/rejection.ts';
 import type { PreflightContext } from '../../preflight/context.ts';
@@ -84,7 +85,7 @@ const suggestReplicaWeights = (values: InitInputValues, pods: number): InitInput
 };
 
 const NO_METRICS_WARNING =
-  'Found no Prometheus, so only pod restarts and readiness are analysed. To analyse errors and latency, run again with --prometheus or --scrape';
+  'Found no Prometheus, so only pod restarts and readiness are analysed. To analyse errors and latency, run again with --prometheus or --scrape. To compare logged errors, add `- preset: logs` to `metrics`';
 
 /**
  * Lists the Prometheus Services. If there are none, falls back to scraping the pods, provided that they have the
@@ -140,7 +141,7 @@ const withDiscoveredMetrics = async (
   );
   if (!choice.value.hasData)
     cli.run.log.warning(
-      `${choice.value.why} Releases are rejected until stable has request metrics. --without-metrics omits them`,
+      `${choice.value.why} Releases are rejected until stable has request metrics. --without-metrics omits them. For a worker, use \`- preset: logs\` in \`metrics\``,
     );
   if ('metrics' in values) return ok(valuesWithProvider);
   // `preset: auto` names its metrics after the preset that it detected. Metrics from the app's own counter can have
@@ -152,6 +153,16 @@ const withDiscoveredMetrics = async (
   }
   printDiscoveredValue(cli, 'Preset', preset);
   return ok({ ...valuesWithProvider, ...toPresetInput(preset) });
+};
+
+/** A Deployment without a Service, such as a queue worker, has no request metrics. Its logs are analysed instead. */
+const withLogsPreset = (cli: CliContext, values: InitInputValues): InitInputValues => {
+  printDiscoveredValue(
+    cli,
+    'Preset',
+    `${LOGS_PRESET}, because the Deployment has no Service. --without-metrics omits it`,
+  );
+  return { ...values, ...toPresetInput(LOGS_PRESET) };
 };
 
 const discoverImageInput = async (
@@ -202,5 +213,7 @@ export const discoverReleaseInputs = async (
     ...suggestReplicaWeights(valuesWithRoute, asBuiltInKind('Deployment', deployment.value).spec?.replicas ?? 1),
   };
   if (cli.options['withoutMetrics'] === true) return ok(values);
+  const hasChosenMetrics = ['metrics', ...METRICS_PROVIDER_INPUTS].some((name) => name in values);
+  if (service === null && !hasChosenMetrics) return ok(withLogsPreset(cli, values));
   return withDiscoveredMetrics(cli, values, cluster, deployment.value);
 };

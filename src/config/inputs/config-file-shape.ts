@@ -148,7 +148,9 @@ const METRIC_SCHEMA = z
         )
         .optional(),
       preset: buildStringSchema()
-        .describe('`auto`, or the router or instrumentation whose standard metrics are analysed.')
+        .describe(
+          "`auto`, the router or instrumentation whose standard metrics are analysed, or `logs` for the errors in the pods' logs.",
+        )
         .optional(),
       'client-errors': buildBooleanSchema()
         .describe('For presets, roll back if the canary returns 3xx or 4xx where stable succeeds. Default: true.')

@@ -1,4 +1,4 @@
-import { UPPER_BOUND_MULTIPLES } from '../../analysis/evidence.ts';
+import { UPPER_BOUND_MULTIPLES } from '../../analysis/comparison/evidence.ts';
 import type { AnalysisSpec } from '../../model/spec.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import {

@@ -1,5 +1,6 @@
 // Parses the entries of the `metrics` input.
 
+import { LOGS_PRESET } from '../../model/logs.ts';
 import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
 import { SIGNALS } from '../../model/signals.ts';
 import type { ConfiguredMetric, CountedSpec } from '../../model/spec.ts';
@@ -18,6 +19,7 @@ import { findMapEntry, type MapTree, type SourcePosition, splitOnCommasAndLines,
 import { appendKeyPath, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { readVendorQuery, toVendorMetric, usesVendorQueryLanguage } from '../vendors/queries.ts';
 import type { ParsedVendorConfig } from '../vendors/vendor.ts';
+import { isLogsPreset, reportInvalidLogsPresetKeys } from './logs-preset.ts';
 import { createMetricFields, type MetricFields, readMetricKind } from './metric-fields.ts';
 import { listQueryRewriteWarnings, normalisePromql } from './normalise-query.ts';
 import { isPodsPreset, reportInvalidPodsPresetKeys } from './pods-preset.ts';
@@ -125,6 +127,7 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
   const metric = buildMetricSpec(kind, commonFields, { ...fields, store: context.store?.kind });
   if (metric.kind === 'preset') reportUnknownPreset(fields, context.presets);
   if (isPodsPreset(metric)) reportInvalidPodsPresetKeys(fields);
+  if (isLogsPreset(metric)) reportInvalidLogsPresetKeys(fields);
   if (!isValid || name === null) return null;
 
   const isPromql = endpoint === null && context.store === null;
@@ -238,7 +241,7 @@ const readMetricName = (
 const reportUnknownPreset = ({ readScalar, report }: MetricFields, presets: readonly string[]): void => {
   const presetNode = readScalar('preset');
   const name = presetNode?.text.trim() ?? '';
-  const validPresets = [AUTO_PRESET, ...presets, PODS_METRIC_NAME];
+  const validPresets = [AUTO_PRESET, ...presets, PODS_METRIC_NAME, LOGS_PRESET];
   if (presetNode === null || validPresets.includes(resolvePresetAlias(name))) return;
   const error = name === '' ? '`preset` is empty' : `Unknown preset ${quoteUserValue(name)}`;
   const hint = suggestClosestName(name, validPresets);

@@ -41,7 +41,10 @@ export const rejectMetricsWithoutSource = (reader: ConfigReader, metrics: Parsed
       );
     return;
   }
-  if (listMetricEntries(reader).some(isEndpointMetric) && listPromqlMetricEntries(reader).every(isPodsPresetEntry))
+  if (
+    listMetricEntries(reader).some(isEndpointMetric) &&
+    listPromqlMetricEntries(reader).every(isProviderlessPresetEntry)
+  )
     return;
   const canUseScraping = metrics === null || metrics.length === 0 || metrics.some(({ kind }) => kind !== 'measured');
   const scrapeHint = canUseScraping ? ', or set `scrape` to read the pods directly' : '';
@@ -56,8 +59,13 @@ const listMetricEntries = (reader: ConfigReader): readonly MapTree[] => {
   return (list?.kind === 'list' ? list.items : []).filter((item) => item.kind === 'map');
 };
 
-const isPodsPresetEntry = ({ entries }: MapTree): boolean =>
-  entries.some(({ key, value }) => key === 'preset' && value.kind === 'scalar' && value.text === 'pods');
+/** These presets read the Kubernetes API, and need no metrics provider. */
+const PROVIDERLESS_PRESETS: readonly string[] = ['pods', 'logs'];
+
+const isProviderlessPresetEntry = ({ entries }: MapTree): boolean =>
+  entries.some(
+    ({ key, value }) => key === 'preset' && value.kind === 'scalar' && PROVIDERLESS_PRESETS.includes(value.text),
+  );
 
 /**
  * Lists the entries of `metrics` that are read from Prometheus or by scraping, and not from `store`, a `url` or the
@@ -68,7 +76,7 @@ const listPromqlMetricEntries = (reader: ConfigReader): readonly MapTree[] => {
   const bypassesStore = (item: MapTree): boolean =>
     ['preset', 'histogram', 'language'].some((key) => {
       const value = findMapEntry(item, key)?.value;
-      return value?.kind === 'scalar' && value.text !== 'pods';
+      return value?.kind === 'scalar' && !PROVIDERLESS_PRESETS.includes(value.text);
     });
   return reader.getInput('store') === null ? entries : entries.filter(bypassesStore);
 };

@@ -28,8 +28,8 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
   const { steps, metrics, judgement, conduct, timeoutMs } = inputs;
 
   warnOfNoMetrics(reader);
-  const hasOnlyPodsPreset = judgement.pods !== undefined && metrics?.length === 0;
-  if (!hasOnlyPodsPreset) {
+  const readsOnlyPods = (judgement.pods ?? judgement.logs) !== undefined && metrics?.length === 0;
+  if (!readsOnlyPods) {
     warnOfUnusedScraping(reader, metrics);
     rejectMetricsWithoutSource(withDefaultRule('metrics-provider-missing', reader), metrics);
   }
@@ -76,7 +76,7 @@ const rejectRequireEvidenceWithoutComparison = (reader: ConfigReader, { metrics,
 };
 
 const warnOfDryRunMode = (reader: ConfigReader, { metrics, judgement }: ReleaseInputs): void => {
-  if (judgement.mode === 'dry-run' && metrics !== null && metrics.length > 0)
+  if (judgement.mode === 'dry-run' && metrics !== null && (metrics.length > 0 || judgement.logs !== undefined))
     reader.warn('analysis-dry-run', 'With `mode: dry-run`, metrics are reported but cannot trigger a rollback');
 };
 

@@ -1,9 +1,9 @@
-import { computeFirstQueryDelay } from '../../analysis/query-windows.ts';
+import { computeFirstQueryDelay } from '../../analysis/thresholds/query-windows.ts';
 import type { ControllerStep } from '../../model/external.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import type { SampleRequest } from '../../model/sample.ts';
-import { checkPodAnalysis } from '../../rollout/machine/pods.ts';
+import { checkOomKill, checkPodAnalysis } from '../../rollout/machine/pods.ts';
 import { findMetricFailure } from '../../rollout/machine/step-gate.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 
@@ -46,7 +46,11 @@ export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample =
  */
 export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null => {
   if (!isAtAnalysedStep(rollout)) return null;
-  return findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ?? checkPodAnalysis(rollout);
+  return (
+    checkOomKill(rollout) ??
+    findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ??
+    checkPodAnalysis(rollout)
+  );
 };
 
 /**

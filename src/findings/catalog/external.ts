@@ -29,6 +29,10 @@ export const EXTERNAL_CATALOG = {
     'invalid-config',
     '`preset: pods` is set, but Flagger and Argo Rollouts watch the pods themselves. Remove the preset.',
   ),
+  'controller-logs-preset': defineErrorRule(
+    'invalid-config',
+    '`preset: logs` is set, but it does not work in a release that Flagger or Argo Rollouts runs. Remove the preset.',
+  ),
   'controller-no-split': defineErrorRule(
     'invalid-config',
     '`metrics` is set, but the Canary or Rollout has no weight between 0 and 100%, so there is no traffic to compare. Remove `metrics`.',

@@ -21,6 +21,18 @@ export const METRICS_CATALOG = {
     'metric-invalid',
     "The provider's newest data is older than its `delay` setting, so steps take longer than planned. Raise `delay` in `store-settings`.",
   ),
+  'logs-no-split': defineErrorRule(
+    'invalid-config',
+    '`preset: logs` is set, but no step has a weight between 0 and 100%, so the two versions never work side by side. Add such a step, or remove the preset.',
+  ),
+  'logs-unreadable': defineErrorRule(
+    'metrics-unreachable',
+    "`preset: logs` is set, but the API server does not return stable's log. Check that `kubectl logs` works with the same credentials.",
+  ),
+  'logs-empty': defineWarningRule(
+    'metric-no-data',
+    "`preset: logs` is set, but stable's log is empty. The analysis sees only what the app writes to stdout and stderr.",
+  ),
   'query-rejected': defineErrorRule(
     'metric-invalid',
     'The provider rejects the query, or its result is not of the type that the metric needs. Try the query in the provider, with the placeholders filled in for stable.',
@@ -159,7 +171,7 @@ export const METRICS_CATALOG = {
   ),
   'preset-no-latency': defineErrorRule(
     'metric-not-found',
-    'The preset has no histogram for stable, so latency is not analysed. It is an error if `bound` is set. Export the histogram, or add a metric with `histogram`.',
+    'The preset found no histogram or summary of request durations for stable, so latency is not analysed. It is an error if `bound` is set and there are no classic buckets. Export the durations, or remove `bound`.',
   ),
   'scrape-forbidden': defineErrorRule(
     'forbidden',

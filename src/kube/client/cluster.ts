@@ -109,7 +109,8 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
       return kindsResult.kind === 'ok' ? { kind: 'ok', value: kindsResult.value.flat() } : kindsResult;
     },
     readLogs: (pod, container, lines, previous, signal, seconds) => {
-      const sinceOptions = seconds === undefined ? {} : { sinceSeconds: seconds, limitBytes: MAX_POD_RESPONSE_BYTES };
+      const sinceOptions =
+        seconds === undefined ? {} : { sinceSeconds: seconds, timestamps: 'true', limitBytes: MAX_POD_RESPONSE_BYTES };
       const query = {
         container,
         tailLines: lines,

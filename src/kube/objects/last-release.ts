@@ -2,6 +2,7 @@
 // rollout's state has been deleted.
 
 import type { RunAttempt } from '../../model/run-order.ts';
+import { type ServiceProfile, serviceProfileSchema } from '../../model/service-profile.ts';
 import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../../util/shape.ts';
 import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
 import type { KubeObject } from './objects.ts';
@@ -13,6 +14,8 @@ export interface LastRelease extends RunAttempt {
   readonly isRollback?: true;
   /** The ReplicaSets of a later promotion that was undone. `command: rollback` never returns to these ReplicaSets. */
   readonly abandoned?: readonly string[];
+  /** The service's warm-up and routed share, from the latest release that measured them. */
+  readonly profile?: ServiceProfile;
 }
 
 const parseRunAttempt = ({ order, attempt, step }: UnknownRecord): RunAttempt => {
@@ -29,8 +32,10 @@ const parseRunAttempt = ({ order, attempt, step }: UnknownRecord): RunAttempt =>
 export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelease => {
   const fields = parseJsonObject(object?.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '');
   const abandoned = asArray(fields['abandoned']).filter((name) => typeof name === 'string');
+  const profile = serviceProfileSchema.safeParse(fields['profile']);
   return {
     ...parseRunAttempt(fields),
+    ...(profile.success && { profile: profile.data }),
     ...(fields['isRollback'] === true && { isRollback: true }),
     ...(abandoned.length > 0 && { abandoned }),
   };

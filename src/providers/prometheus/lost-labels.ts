@@ -1,5 +1,6 @@
 import { type BoundQuery, parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
+import { unwrapNativeHistogramCount } from '../../promql/selectors.ts';
 import { createInvalidMetricSample } from '../samples.ts';
 import { createCachingSelectorCompiler, type SelectorCompiler } from '../scrape/counters.ts';
 
@@ -38,7 +39,10 @@ const findLabelMissingFromCanary = (
   stable: Sample | undefined,
 ): string | null => {
   if (canary.kind !== 'counters' || stable?.kind !== 'counters' || canary.failures.length > 0) return null;
-  const [requestSelector, failureSelector] = [selectors(requests), selectors(failures)];
+  const [requestSelector, failureSelector] = [
+    selectors(unwrapNativeHistogramCount(requests)),
+    selectors(unwrapNativeHistogramCount(failures)),
+  ];
   if (
     !requestSelector.ok ||
     !failureSelector.ok ||

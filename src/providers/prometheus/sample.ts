@@ -1,56 +1,44 @@
 import type { BoundQuery, Sample } from '../../model/sample.ts';
-import { buildRangeQuery, type LabelledSeries, toHistogramSumSelector } from '../../promql/selectors.ts';
+import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { Ms } from '../../util/units.ts';
-import { ok } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
+import type { TimeRange } from './aggregation/subquery.ts';
+import { COUNTER_LOOKBACK_MS, type CounterReader } from './counter-reader.ts';
+import {
+  type CounterOrLatencyQuery,
+  type CounterSource,
+  getCountedSource,
+  getRequestCounterSource,
+  getSumCounterSource,
+} from './counter-source.ts';
 import type { PrometheusQueryResult, RunQuery } from './response.ts';
 import { sampleExpressionCounters, sampleFullAndShortenedRange } from './sample-expression.ts';
 import { parseBucketUpperBound, toCounterSeries, toHistogramBucketSeries } from './series.ts';
 
-/**
- * How far before the requested time range counters are read, so that each series has a previous point. It equals
- * Prometheus's default lookback delta.
- */
-export const COUNTER_LOOKBACK_MS = 5 * 60_000;
+/** Fetches the points of one set of a query's counters. */
+type FetchPoints = (source: CounterSource) => Promise<PrometheusQueryResult>;
 
-/**
- * How far before the requested time range histograms are read. This is shorter than for counters, because a histogram
- * has about a dozen series for each counter series. It is enough, because the range already starts four scrapes in the
- * past.
- */
-const HISTOGRAM_LOOKBACK_MS = 60_000;
-
-/** History is read in chunks, because hours of raw points exceed providers' response limits. */
-const HISTORY_CHUNK_MS = 10 * 60_000;
-/** Once this many history points have been read for one selector, older history is not fetched. */
-const MAX_HISTORY_POINTS = 500_000;
-
-type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
-
-/** Fetches the raw points of every series that a selector matches. */
-type FetchRawPoints = (selector: string) => Promise<PrometheusQueryResult>;
-
-/**
- * Takes one sample of a query: raw points since `from` for counters and histograms, or the value at `to` for an
- * expression.
- */
-export const samplePrometheusQuery = (
+/** Takes one sample of an expression: its value at `to`, or the raw points that it reads. */
+export const sampleExpressionQuery = (
   runQuery: RunQuery,
-  query: BoundQuery,
-  from: Ms,
-  to: Ms,
+  query: BoundQuery & { readonly kind: 'measured' },
+  { from, to }: TimeRange,
   signal: AbortSignal,
+): Promise<Sample> =>
+  query.counters === true || query.points === true
+    ? sampleExpressionCounters(runQuery, query, { from, to, signal })
+    : sampleFullAndShortenedRange(runQuery, query, to, signal);
+
+/** Takes one sample of counters or a histogram, with their points since `from`. */
+export const sampleCounterQuery = async (
+  { isAggregated, poll }: CounterReader,
+  query: CounterOrLatencyQuery,
+  { from, to }: TimeRange,
 ): Promise<Sample> => {
-  if (query.kind === 'measured') {
-    if (query.counters === true || query.points === true)
-      return sampleExpressionCounters(runQuery, query, { from, to, signal });
-    return sampleFullAndShortenedRange(runQuery, query, to, signal);
-  }
-  const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : COUNTER_LOOKBACK_MS;
-  const range = `${Math.max(0, Math.round(to - from)) + lookback}ms`;
-  const fetchRaw: FetchRawPoints = (selector) => runQuery(buildRangeQuery(selector, range), to, signal);
-  const sample = sampleCountersOrHistogram(query, fetchRaw, to - COUNTER_LOOKBACK_MS);
-  return query.kind === 'latency' ? addHistogramSums(query, fetchRaw, sample) : sample;
+  const fetchPoints: FetchPoints = (source) => poll(source, { from: Math.min(from, to), to });
+  const counts = sampleCountersOrHistogram(query, fetchPoints, to - COUNTER_LOOKBACK_MS);
+  const sample = await (query.kind === 'latency' ? addHistogramSums(query, fetchPoints, counts) : counts);
+  return isAggregated ? { ...sample, isAggregated } : sample;
 };
 
 /**
@@ -58,12 +46,12 @@ export const samplePrometheusQuery = (
  * analysed by its buckets alone.
  */
 const addHistogramSums = async (
-  query: CounterQuery & { readonly kind: 'latency' },
-  fetchRaw: FetchRawPoints,
+  query: CounterOrLatencyQuery & { readonly kind: 'latency' },
+  fetchPoints: FetchPoints,
   buckets: Promise<Sample>,
 ): Promise<Sample> => {
-  const selector = toHistogramSumSelector(query.histogram);
-  const [sample, sums] = await Promise.all([buckets, selector === null ? null : fetchRaw(selector)]);
+  const source = getSumCounterSource(query);
+  const [sample, sums] = await Promise.all([buckets, source === null ? null : fetchPoints(source)]);
   if (sample.kind !== 'buckets' || sums === null) return sample;
   if (!sums.ok) return createErrorSample(query, sums.problem);
   return sums.value.series.length === 0
@@ -71,60 +59,37 @@ const addHistogramSums = async (
     : { ...sample, sums: toCounterSeries(sums.value.series, query.replicaLabels) };
 };
 
-/**
- * Fetches raw points from `from` to `to`, limited by retention and `MAX_HISTORY_POINTS`. An expression query has no
- * history.
- */
-export const fetchQueryHistory = async (
-  runQuery: RunQuery,
-  query: BoundQuery,
-  from: Ms,
-  to: Ms,
-  signal: AbortSignal,
-): Promise<readonly Sample[]> => {
-  if (query.kind === 'measured') return [];
-  const fetchRaw: FetchRawPoints = (selector) => fetchHistoryInChunks(runQuery, selector, from, to, signal);
-  return [await sampleCountersOrHistogram(query, fetchRaw, from)];
+/** Fetches a query's points in a past range. A latency's sums are read only if it has no buckets. */
+export const fetchQueryHistory = (
+  { readHistory }: CounterReader,
+  query: CounterOrLatencyQuery,
+  range: TimeRange,
+): Promise<Sample> => {
+  const fetchPoints: FetchPoints = (source) => readHistory(source, range);
+  const sample = sampleCountersOrHistogram(query, fetchPoints, range.from);
+  return query.kind === 'latency' && query.form !== undefined ? addHistogramSums(query, fetchPoints, sample) : sample;
 };
 
-/**
- * Reads history from the newest chunk to the oldest. If one chunk fails, the whole read fails, because the gap would
- * look like a period without traffic.
- */
-const fetchHistoryInChunks = async (
-  runQuery: RunQuery,
-  selector: string,
-  from: Ms,
-  to: Ms,
-  signal: AbortSignal,
-): Promise<PrometheusQueryResult> => {
-  const allSeries: LabelledSeries[] = [];
-  let pointCount = 0;
-  for (let end = Math.round(to); end > from && pointCount < MAX_HISTORY_POINTS; end -= HISTORY_CHUNK_MS) {
-    const length = Math.min(HISTORY_CHUNK_MS, Math.round(end - from));
-    const response = await runQuery(buildRangeQuery(selector, `${length}ms`), end, signal);
-    if (!response.ok) return response;
-    for (const series of response.value.series) {
-      allSeries.push(series);
-      pointCount += series.points.length;
-    }
-  }
-  return ok({ type: 'matrix', series: allSeries });
-};
-
-const sampleCountersOrHistogram = (query: CounterQuery, fetchRaw: FetchRawPoints, oldest: Ms): Promise<Sample> =>
+const sampleCountersOrHistogram = (
+  query: CounterOrLatencyQuery,
+  fetchPoints: FetchPoints,
+  oldest: Ms,
+): Promise<Sample> =>
   query.kind === 'counted'
-    ? sampleRequestsAndFailures(query, fetchRaw, oldest)
-    : sampleLatencyHistogram(query, fetchRaw, oldest);
+    ? sampleRequestsAndFailures(query, fetchPoints, oldest)
+    : sampleLatencyHistogram(query, fetchPoints, oldest);
 
 /** Fetches the raw points of `requests` and `failures`. If `failures` matches no series, there were no failures. */
 const sampleRequestsAndFailures = async (
-  query: CounterQuery & { readonly kind: 'counted' },
-  fetchRaw: FetchRawPoints,
+  query: CounterOrLatencyQuery & { readonly kind: 'counted' },
+  fetchPoints: FetchPoints,
   oldest: Ms,
 ): Promise<Sample> => {
   const { metric, arm, replicaLabels } = query;
-  const [requests, failures] = await Promise.all([fetchRaw(query.requests), fetchRaw(query.failures)]);
+  const [requests, failures] = await Promise.all([
+    fetchPoints(getRequestCounterSource(query)),
+    fetchPoints(getCountedSource(query, 'failures')),
+  ]);
   if (!requests.ok) return createErrorSample(query, requests.problem);
   if (!failures.ok) return createErrorSample(query, failures.problem);
   const requestSeries = toCounterSeries(requests.value.series, replicaLabels, query.named);
@@ -137,15 +102,20 @@ const sampleRequestsAndFailures = async (
 export const NO_BOUNDS_MESSAGE =
   'the series have no `le` label, so they are not the `_bucket` series of a classic histogram';
 
+const toInfinityBucket = ({ labels, points }: LabelledSeries): LabelledSeries => ({
+  labels: { ...labels, le: '+Inf' },
+  points,
+});
+
 const sampleLatencyHistogram = async (
-  query: CounterQuery & { readonly kind: 'latency' },
-  fetchRaw: FetchRawPoints,
+  query: CounterOrLatencyQuery & { readonly kind: 'latency' },
+  fetchPoints: FetchPoints,
   oldest: Ms,
 ): Promise<Sample> => {
-  const { metric, arm, histogram, replicaLabels } = query;
-  const response = await fetchRaw(histogram);
+  const { metric, arm, replicaLabels } = query;
+  const response = await fetchPoints(getRequestCounterSource(query));
   if (!response.ok) return createErrorSample(query, response.problem);
-  const { series } = response.value;
+  const series = query.form === undefined ? response.value.series : response.value.series.map(toInfinityBucket);
   if (series.length > 0 && series.every(({ labels }) => parseBucketUpperBound(labels) === null)) {
     return createInvalidMetricSample(query, NO_BOUNDS_MESSAGE);
   }

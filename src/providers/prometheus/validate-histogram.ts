@@ -4,15 +4,12 @@ import type { Finding } from '../../findings/finding.ts';
 import { createFinding } from '../../findings/finding.ts';
 import type { BoundQuery } from '../../model/sample.ts';
 import type { LabelledSeries, SelectorText } from '../../promql/selectors.ts';
-import { buildRangeQuery, listQuerySelectors } from '../../promql/selectors.ts';
+import { listQuerySelectors } from '../../promql/selectors.ts';
 import { formatMetricFindingLocation } from '../../rules/metrics/message-format.ts';
+import { fetchRepresentativeSeries } from './aggregation/size.ts';
+import { getRequestCounterSource, getSumCounterSource } from './counter-source.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';
-import {
-  buildCheckResultForFailedQuery,
-  buildQueryNoDataFinding,
-  explainEmptySelector,
-  PREFLIGHT_QUERY_RANGE,
-} from './findings.ts';
+import { buildCheckResultForFailedQuery, buildQueryNoDataFinding, explainEmptySelector } from './findings.ts';
 import type { RunQuery } from './response.ts';
 import { NO_BOUNDS_MESSAGE } from './sample.ts';
 import { parseBucketUpperBound, toHistogramBucketSeries } from './series.ts';
@@ -25,7 +22,8 @@ export const checkLatencyQuery = async (
   query: LatencyQuery,
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
-  const response = await runQuery(buildRangeQuery(query.histogram, PREFLIGHT_QUERY_RANGE), null, signal);
+  if (query.form !== undefined) return checkCountAndSum(runQuery, query, signal);
+  const response = await fetchRepresentativeSeries(runQuery, query, getRequestCounterSource(query), null, signal);
   if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
   const { series } = response.value;
   if (series.length > 0) return { findings: checkHistogramBounds(query, series), rawSeries: series };
@@ -34,6 +32,26 @@ export const checkLatencyQuery = async (
   );
   return {
     findings: [buildQueryNoDataFinding(query, '`histogram` has no data for stable.', explanations)],
+    rawSeries: [],
+  };
+};
+
+/** Checks that stable has both series from which a mean latency is computed. */
+const checkCountAndSum = async (
+  runQuery: RunQuery,
+  query: LatencyQuery,
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
+  const { selector, extract } = getSumCounterSource(query) ?? getRequestCounterSource(query);
+  const sums = extract === undefined ? selector : `${extract}(${selector})`;
+  const response = await runQuery(`count(${sums}) and count(${query.histogram})`, null, signal);
+  // A provider without native histograms rejects `histogram_sum` as an unknown function.
+  if (!response.ok && (extract === undefined || response.problem.code !== 'metric-invalid'))
+    return buildCheckResultForFailedQuery(query, response.problem);
+  const hasData = response.ok && response.value.series.length > 0;
+  // The preset's request counter already shows the scrape interval.
+  return {
+    findings: hasData ? [] : [buildQueryNoDataFinding(query, `${sums} has no data for stable.`, [])],
     rawSeries: [],
   };
 };
@@ -90,6 +108,8 @@ const listBoundsPerHistogram = (
 
 /** Suggests the nearest histogram bucket boundaries that all series share. */
 const suggestNearestBucketBounds = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
+  if (bounds.every(({ size }) => size === 1))
+    return 'Its only bucket is `+Inf`. Remove `bound` to compare mean latency, or export classic buckets.';
   // The user may have given milliseconds instead of seconds, or the reverse.
   const convertedBound = [bound / 1000, bound * 1000].find((candidate) =>
     bounds.every((histogramBounds) => histogramBounds.has(candidate)),
@@ -133,7 +153,7 @@ const explainEmptyHistogram = async (
     if (!(await hasSeries(toNameSelector(metric))) && (await hasSeries(`histogram_count(${toNameSelector(base)})`))) {
       return {
         text: `${text} matches no series. ${base} is a native histogram, which has no \`${BUCKET_SUFFIX}\` series.`,
-        advice: 'Configure Prometheus to keep classic buckets too, or analyse a quantile with `query`.',
+        advice: 'Use a preset, configure Prometheus to keep classic buckets too, or analyse a quantile with `query`.',
       };
     }
   } else if (metric !== null && (await hasSeries(toNameSelector(`${metric}${BUCKET_SUFFIX}`)))) {

@@ -10,6 +10,8 @@ import {
 } from '../../rules/metrics/empty-selector.ts';
 import { checkRecordedRatesUsedAsCounters } from '../../rules/metrics/gauges.ts';
 import { checkThresholdAboveLastBucket } from '../../rules/metrics/last-bucket.ts';
+import { fetchRepresentativeSeries } from './aggregation/size.ts';
+import { getCountedSource } from './counter-source.ts';
 import {
   buildQueryErrorFinding,
   buildQueryNoDataFinding,
@@ -97,8 +99,8 @@ const checkRequestsAndFailuresQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   const [requests, failures] = await Promise.all([
-    runQuery(buildRangeQuery(query.requests, PREFLIGHT_QUERY_RANGE), null, signal),
-    runQuery(buildRangeQuery(query.failures, PREFLIGHT_QUERY_RANGE), null, signal),
+    fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'requests'), null, signal),
+    fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'failures'), null, signal),
   ]);
   if (!requests.ok || !failures.ok) {
     const failedResponses = [requests, failures].filter((response) => !response.ok);
@@ -111,8 +113,10 @@ const checkRequestsAndFailuresQuery = async (
       : EMPTY_DIAGNOSIS;
     return { ...diagnosis, rawSeries };
   }
+  // A preset only tries a native histogram as its last guess, so there is no typo to explain.
+  const selectors = getCountedSource(query, 'requests').extract === undefined ? listQuerySelectors(query.requests) : [];
   const explanations = await Promise.all(
-    listQuerySelectors(query.requests).map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
+    selectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
   );
   return {
     findings: [buildQueryNoDataFinding(query, '`requests` has no data for stable.', explanations)],
@@ -128,7 +132,10 @@ const checkEmptyFailuresSelector = async (
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
 ): Promise<SelectorDiagnosis> => {
-  const [requests, failures] = [tryCompileSelector(query.requests), tryCompileSelector(query.failures)];
+  const [requests, failures] = [
+    tryCompileSelector(getCountedSource(query, 'requests').selector),
+    tryCompileSelector(getCountedSource(query, 'failures').selector),
+  ];
   if (requests === null || failures === null) return EMPTY_DIAGNOSIS;
   return checkEmptySelector(
     createPrometheusSeriesIndex(runQuery, signal),

@@ -1,6 +1,6 @@
 import { closest } from 'fastest-levenshtein';
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import type { CompiledSelector } from '../../promql/selectors.ts';
+import { type CompiledSelector, toHistogramSumSelector } from '../../promql/selectors.ts';
 import {
   checkEmptySelector,
   EMPTY_DIAGNOSIS,
@@ -16,7 +16,13 @@ import {
   MAX_EXAMPLE_SERIES,
   MAX_EXAMPLE_SERIES_LENGTH,
 } from '../../rules/metrics/message-format.ts';
-import { type CounterQuery, listMatchingScrapedSeries, type ScrapedSeries, type SelectorCompiler } from './counters.ts';
+import {
+  type CounterQuery,
+  getExposedLatencySelector,
+  listMatchingScrapedSeries,
+  type ScrapedSeries,
+  type SelectorCompiler,
+} from './counters.ts';
 import type { PodScrape, ScrapeRound } from './rounds.ts';
 
 // Runs the pre-flight checks of selectors against the pods' metrics endpoints.
@@ -28,10 +34,13 @@ const PROMETHEUS_TARGET_LABELS: readonly string[] = ['job', 'instance'];
 
 /**
  * Returns the selector that must have series for stable. `failures` may have none, because stable may not have failed
- * yet.
+ * yet. Without buckets it is the `_sum` selector, because a `_count` series may be a plain counter.
  */
-const getRequestsOrHistogramSelector = (query: CounterQuery): { readonly key: string; readonly text: string } =>
-  query.kind === 'latency' ? { key: 'histogram', text: query.histogram } : { key: 'requests', text: query.requests };
+const getRequestsOrHistogramSelector = (query: CounterQuery): { readonly key: string; readonly text: string } => {
+  if (query.kind === 'counted') return { key: 'requests', text: query.requests };
+  const sums = query.form === undefined ? null : toHistogramSumSelector(getExposedLatencySelector(query));
+  return { key: 'histogram', text: sums ?? query.histogram };
+};
 
 export interface MetricDiscovery {
   readonly metric: string;

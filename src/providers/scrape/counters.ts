@@ -45,6 +45,10 @@ export const createCachingSelectorCompiler = (): SelectorCompiler => {
   };
 };
 
+/** Returns a latency query's selector for the text format, which shows a native histogram as `_count` and `_sum`. */
+export const getExposedLatencySelector = ({ histogram, form }: CounterQuery & { readonly kind: 'latency' }): string =>
+  form === 'native' ? histogram.replace('{', '_count{') : histogram;
+
 export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedCounterTracker => {
   const memory: SeriesMemory = new Map();
   const collectSeries = <Kind extends Series>(
@@ -64,13 +68,14 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
       const { metric, arm } = query;
       const buildKey = (name: string): string => JSON.stringify([metric, arm, name]);
       if (query.kind === 'latency') {
+        const histogram = getExposedLatencySelector(query);
         const buckets = collectSeries(
-          { key: buildKey('histogram'), toSeries: toBucketSeries },
-          query.histogram,
+          { key: buildKey('histogram'), toSeries: query.form === undefined ? toBucketSeries : toInfinityBucketSeries },
+          histogram,
           readings,
         );
         if (!buckets.ok) return createInvalidMetricSample(query, buckets.problem);
-        const sumSelector = toHistogramSumSelector(query.histogram);
+        const sumSelector = toHistogramSumSelector(histogram);
         const sums =
           sumSelector === null
             ? null
@@ -187,6 +192,12 @@ const getSeriesKey = (series: Series | BucketSeries): string =>
 
 const toCounterSeries: SeriesConverter<Series>['toSeries'] = (labels, name, rest) => ({
   id: buildSeriesId(labels, name),
+  ...rest,
+});
+
+const toInfinityBucketSeries: SeriesConverter<BucketSeries>['toSeries'] = (labels, name, rest) => ({
+  id: buildSeriesId(labels, name),
+  bound: Number.POSITIVE_INFINITY,
   ...rest,
 });
 

@@ -1,4 +1,4 @@
-import { isSameProvider } from '../../analysis/providers/planned-buckets.ts';
+import { isSameProvider } from '../../analysis/counting/planned-buckets.ts';
 import { findPlaceholders } from '../../model/placeholders.ts';
 import { batchProviderQueries, type ProviderQuery } from '../../model/provider-kind.ts';
 import { bindProviderQueryPlaceholders, TARGET_GROUP_PLACEHOLDER } from '../../model/query-language.ts';

@@ -8,8 +8,8 @@ import { formatDuration } from '../../util/format.ts';
 import { asString } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { ok, problem } from '../../util/units.ts';
+import { COUNTER_LOOKBACK_MS } from '../prometheus/counter-reader.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';
-import { COUNTER_LOOKBACK_MS } from '../prometheus/sample.ts';
 import type { SampleResult } from './sample-result.ts';
 import {
   createInvalidEndpointProblem,

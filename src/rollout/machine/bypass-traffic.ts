@@ -1,6 +1,6 @@
-import { listRequestSeries } from '../../analysis/new-series.ts';
-import { sumCounterIncreases } from '../../analysis/stable-failures.ts';
-import { withoutProbesInHistory } from '../../analysis/user-history.ts';
+import { listRequestSeries } from '../../analysis/counting/new-series.ts';
+import { sumCounterIncreases } from '../../analysis/service/stable-failures.ts';
+import { withoutProbesInHistory } from '../../analysis/service/user-history.ts';
 import type { Plan, Target } from '../../model/plan.ts';
 import type { Rollout, StepRecord } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';

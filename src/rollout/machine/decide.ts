@@ -10,15 +10,16 @@ import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
 import { withDueEffects } from './effects.ts';
 import { findRolloutFailure } from './failure.ts';
+import { describeMissingData } from './first-scrape.ts';
 import { shouldKeepFailedCanary, withFailedCanaryKept } from './held-canary.ts';
 import { describeIncompleteCleanup } from './incomplete-cleanup.ts';
 import { withUnusedCohortWarning } from './phases/cohort.ts';
 import { findFailoverDuringStableWait } from './phases/failover.ts';
 import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } from './phases/in-place.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
-import { describeMissingStableData } from './phases/promoting.ts';
 import { findFreshObservation, isTrafficSplitByRouter, type StageDefinition } from './phases/stage-definition.ts';
 import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
+import { findBlockedRecheckReason, findDoubtToRecheck, finishRecheck, startRecheck } from './recheck.ts';
 import { recordRolloutEvent } from './record.ts';
 import {
   enterPhase,
@@ -94,6 +95,8 @@ const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   if (definition === null || isTerminalPhase(rollout.phase)) return rollout;
   const failover = findFailoverDuringStableWait(rollout);
   if (failover !== null) return startFailover(rollout, failover, rollout.observation, now);
+  const blockedRecheck = findBlockedRecheckReason(rollout);
+  if (blockedRecheck !== null) return rollBackOrHalt(rollout, blockedRecheck, now);
   const failure = findRolloutFailure(rollout, now);
   if (failure !== null) return handleStageFailure(rollout, definition.onFailure, failure, now);
   if (rollout.stage.name === 'read-stable') return finishOrUndoPromotionByStableVersion(rollout, now);
@@ -102,7 +105,8 @@ const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   if (hasSweepSampledMetrics(rollout, now)) return keepRolloutPaused(rollout, now);
   if (definition.waitingFor(rollout, now) !== null || isBlockedBySuspectMetric(rollout)) return rollout;
   if (rollout.paused === null || !wouldRaiseWeightNext(rollout)) return enterNextStage(rollout, now);
-  if (rollout.stage.name === 'all-traffic' && !wereAllMetricsQueriedInStage(rollout, now)) return rollout;
+  const hasAllTraffic = rollout.stage.name === 'all-traffic' || hasStageFlag(rollout.stage, 'isFullLoad');
+  if (hasAllTraffic && !wereAllMetricsQueriedInStage(rollout, now)) return rollout;
   return keepRolloutPaused(rollout, now);
 };
 
@@ -124,6 +128,8 @@ const handleStageFailure = (
   reason: Reason,
   now: Ms,
 ): Rollout => {
+  const doubt = findDoubtToRecheck(rollout, reason);
+  if (doubt !== null) return startRecheck(rollout, doubt, reason, now);
   if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
   const warning = describeIncompleteCleanup(rollout, reason);
   return enterNextStage({ ...rollout, warnings: [...rollout.warnings, warning] }, now);
@@ -191,6 +197,7 @@ const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   wereAllMetricsQueriedInStage(rollout, now);
 
 const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return finishRecheck(rollout, now);
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary')) return continueFallbackToCanary(rollout, now);
   if (hasStageFlag(rollout.stage, 'isFailover')) return continueAfterFailover(rollout, now);
   if (rollout.stage.name === 'hold-canary' && shouldKeepFailedCanary(rollout))
@@ -245,7 +252,7 @@ const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
     now,
   );
 
-/** Adds a warning if traffic bypassed the route, or if the updated stable could not be analysed. */
+/** Adds a warning if traffic bypassed the route, or if a weight after the last step could not be analysed. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
   const { stage, plan, undoes, warnings } = rollout;
   if (undoes) return rollout;
@@ -254,10 +261,13 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
     if (bypassWarning !== null && !warnings.includes(bypassWarning))
       return { ...rollout, warnings: [...warnings, bypassWarning] };
   }
+  const missingFullLoadData = hasStageFlag(stage, 'isFullLoad') ? describeMissingData(rollout) : null;
+  if (missingFullLoadData !== null)
+    return { ...rollout, warnings: [...warnings, `The canary was not analysed at full load (${missingFullLoadData})`] };
   // Without a router, no traffic is shifted back to the updated stable, so there is no reason to warn of missing metric
   // data.
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.abilities.allTraffic) return rollout;
-  const missingData = describeMissingStableData(rollout);
+  const missingData = describeMissingData(rollout);
   if (missingData === null) return rollout;
   const trafficText = hasStageFlag(stage, 'isFirstTrafficReturn') ? 'with part of the traffic' : 'with all traffic';
   return { ...rollout, warnings: [...warnings, `The updated stable was not analysed ${trafficText} (${missingData})`] };

@@ -1,10 +1,10 @@
 // Handles metrics providers whose data arrives late, in time buckets.
 import { getFirstAnalysedTimeBucketStart, type MetricUpdate } from '../../analysis/counted.ts';
-import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
 import {
   findDelayedErrorCountProvider,
   findDelayedMetricsProviderToAwait,
-} from '../../analysis/providers/planned-buckets.ts';
+} from '../../analysis/counting/planned-buckets.ts';
+import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
 import {
   getFirstFullTimeBucketEnd,
   getLastCompleteBucketEnd,

@@ -1,14 +1,21 @@
+import { hasOnlyMeanLatency } from '../../analysis/comparison/slowdown.ts';
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { formatNumber, formatRate } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
+import { describeStepLogErrors } from './logs.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
+import { toStepMetric } from './steps.ts';
 
 type PlannedMetric = Rollout['plan']['metrics'][number];
 
 /** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
 export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
-  [...rollout.metrics.map((state) => describeMetricState(rollout, state, now)), describeLoadErrorRates(rollout)]
+  [
+    ...rollout.metrics.map((state) => describeMetricState(rollout, state, now)),
+    describeLoadErrorRates(rollout),
+    describeStepLogErrors(rollout),
+  ]
     .filter(Boolean)
     .join('; ');
 
@@ -24,11 +31,12 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
   if (state.noDataSince !== null) return state.noDataWhy ?? 'no data';
   const versions: readonly VersionRole[] =
     getVersionUnderTest(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
-  if (spec.kind === 'measured') {
+  if (spec.kind === 'measured' || hasOnlyMeanLatency(spec, state)) {
+    const stepMetric = toStepMetric(rollout, state);
     const values: string[] = [];
     for (const version of versions) {
-      const value = state.value[version];
-      if (value !== null) values.push(`${version} ${formatNumber(value, spec.unit ?? '')}`);
+      const value = stepMetric[version];
+      if (value !== null) values.push(`${version} ${formatNumber(value, stepMetric.unit ?? '')}`);
     }
     return values.length === 0 ? 'no value yet' : values.join(', ');
   }

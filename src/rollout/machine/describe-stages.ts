@@ -80,6 +80,9 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   },
   capacity: (rollout) => `${describeEndOfSteps(rollout)}. Checking that the canary has enough pods for all traffic`,
   'all-traffic': (rollout) => `Shifting ${formatAllTrafficPhrase(rollout)} to the canary`,
+  'full-load': () => 'Analysing the canary at full load',
+  recheck: ({ rechecks }) =>
+    `Rechecking at weight 0 whether the canary is the cause. ${rechecks?.at(-1)?.reason.text ?? ''}`,
   commit: () => 'Promoting. Automatic rollback is no longer available',
   'update-stable': ({ plan, traffic }) => {
     const text = `Updating stable Deployment ${plan.target.deployment}`;

@@ -1,4 +1,4 @@
-import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
+import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
 import { getIdleScrapesNeededForDrain, shouldReadDrainCounters } from './drain-counters.ts';

@@ -1,9 +1,11 @@
-import { computeMinStepDuration } from '../../analysis/query-windows.ts';
+import { getRecheckDurationMs } from '../../analysis/recheck/doubt.ts';
+import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
 import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { getDrainDeadline } from './drain.ts';
+import { getLogsPeriodStart, getLogsReadDueTime } from './logs.ts';
 import { computeCanaryShareOfLoadTest, shouldSendLoadTestRequests } from './phases/load.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
@@ -39,6 +41,7 @@ export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
     scheduleLoadTestRound,
     scheduleWorkflowChecks,
     scheduleMetricsQuery,
+    scheduleLogsRead,
     scheduleWakeUpTimer,
   ];
   let current = rollout;
@@ -160,6 +163,11 @@ const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
   return query === null ? rollout : addOpenEffect(rollout, { kind: 'query', ...query }, now);
 };
 
+const scheduleLogsRead = (rollout: Rollout, now: Ms): Rollout => {
+  if (hasOpenEffect(rollout, 'logs') || now < getLogsReadDueTime(rollout)) return rollout;
+  return addOpenEffect(rollout, { kind: 'logs', from: getLogsPeriodStart(rollout) }, now);
+};
+
 // --- the timer --------------------------------------------------------------
 
 /**
@@ -182,6 +190,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     stage.since + timings.standMs,
     verifiedAt + timings.returnMs,
     verifiedAt + computeMinStepDuration(plan, 'return'),
+    verifiedAt + getRecheckDurationMs(plan),
     getDrainDeadline(rollout),
     getAutoscalerResizeDueTime(rollout),
     ...listCheckWakeUpTimes(rollout),
@@ -193,6 +202,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
   if (!hasOpenEffect(rollout, 'save')) times.push(getStateSaveDueTime(rollout));
   if (!hasOpenEffect(rollout, 'observe') && needsClusterPoll(rollout)) times.push(getPollDueTime(rollout, now));
   if (!hasOpenEffect(rollout, 'query')) times.push(...listQueryWakeUpTimes(rollout));
+  if (!hasOpenEffect(rollout, 'logs')) times.push(getLogsReadDueTime(rollout));
 
   if (hasStageFlag(stage, 'holdsStep')) {
     // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.

@@ -19,7 +19,7 @@ import { checkLoadTestFailure } from './phases/load.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
 import { findFreshObservation, type StageDefinition } from './phases/stage-definition.ts';
 import { findCheckFailureReason } from './phases/workflows.ts';
-import { checkPodAnalysis } from './pods.ts';
+import { checkOomKill, checkPodAnalysis } from './pods.ts';
 import { findStageDefinition } from './stage.ts';
 import { findMetricFailure } from './step-gate.ts';
 import { findDriftedCanaryImage, findDriftedStableImage } from './tag-drift.ts';
@@ -48,6 +48,8 @@ export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => 
     if (interruption !== null) return interruption;
   }
   return (
+    // An OOM kill comes first, because it also shows as unready pods and failed requests.
+    checkOomKill(rollout) ??
     checkVersionHealth(rollout) ??
     checkSmokeTestResult(rollout) ??
     checkLoadTestFailure(rollout, now) ??
@@ -206,7 +208,9 @@ const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
   if (getStageFlags(rollout.stage).metrics !== 'analysed' || rollout.undoes) return null;
   if (rollout.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
   const verdict = findMetricFailure(rollout, now) ?? checkPodAnalysis(rollout);
-  if (verdict === null || rollout.committedAt === null) return verdict;
+  if (verdict === null) return null;
+  if (hasStageFlag(rollout.stage, 'isFullLoad')) return { ...verdict, text: `At full load, ${verdict.text}` };
+  if (rollout.committedAt === null) return verdict;
   return {
     ...verdict,
     code: 'promote-failed',

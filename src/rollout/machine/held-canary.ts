@@ -9,7 +9,7 @@ import type { Ms } from '../../util/units.ts';
  * The reason codes which mean that the canary itself failed. After an abort, a cancellation or a newer release, there
  * is nothing to debug.
  */
-const CANARY_FAILURE_CODES: readonly ReasonCode[] = [
+export const CANARY_FAILURE_CODES: readonly ReasonCode[] = [
   'metric-failed',
   'metric-no-data',
   'check-failed',

@@ -1,7 +1,7 @@
-import { computeMetricWeights } from '../../analysis/calibration.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../analysis/providers/planned-buckets.ts';
-import { computeMinStepDuration } from '../../analysis/query-windows.ts';
-import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdict.ts';
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/comparison/verdict.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
+import { computeMetricWeights } from '../../analysis/service/calibration.ts';
+import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
 import type {
@@ -15,7 +15,7 @@ import type {
   Timings,
 } from '../../model/plan.ts';
 import { toReplicaSteps } from '../../model/pod-share.ts';
-import { isRouteOwnedByHelm } from '../../model/serving.ts';
+import { isCanaryAnalysedAtFullLoad, isRouteOwnedByHelm } from '../../model/serving.ts';
 import {
   type AnalysisSpec,
   hasRelativeThreshold,
@@ -64,6 +64,7 @@ export interface PlanInputs {
   /** The user's smoke tests, with their ports resolved. */
   readonly smoke: readonly PlannedCheck[];
   readonly load?: Plan['load'] | undefined;
+  readonly profile?: Plan['profile'] | undefined;
 }
 
 /**
@@ -77,6 +78,8 @@ const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 15_000;
  */
 const MAX_POLL_REQUESTS_PER_MINUTE = 36;
 const MIN_POLL_INTERVAL_MS: Ms = 5_000;
+/** The default time for which each weight after the last step is analysed. Short intervals shorten it. */
+const MAX_RETURN_MS: Ms = 5_000;
 
 interface StepsWithFindings {
   readonly steps: readonly PlannedStep[];
@@ -121,6 +124,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     ...(inputs.yieldsToHelm === true && { yieldsToHelm: true }),
     ...(inputs.ahead === undefined ? {} : { ahead: inputs.ahead }),
     ...(inputs.load === undefined ? {} : { load: inputs.load }),
+    ...(inputs.profile === undefined ? {} : { profile: inputs.profile }),
     ...(inputs.smoke.length === 0 ? {} : { smoke: inputs.smoke }),
   };
   const timeoutFinding = checkTimeoutCoversProviderDelay(plan);
@@ -302,6 +306,7 @@ const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Pla
     ignoreFirstMs,
     mode,
     pods: spec.pods === 'dry-run' ? 'dry-run' : mode,
+    ...(spec.logs !== undefined && { logs: spec.logs }),
     metrics: Object.fromEntries(byName),
   };
 };
@@ -310,7 +315,6 @@ const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
   const scrapeMs = inputs.scrapeIntervalMs ?? (spec.metrics.length === 0 ? 1_000 : DEFAULT_SCRAPE_INTERVAL_MS);
   const counterMs = inputs.counterIntervalMs ?? scrapeMs;
   const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
-  const hasCountedMetric = inputs.metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined);
   return {
     timeoutMs: spec.timeoutMs,
     readyMs: spec.readyTimeoutMs,
@@ -323,9 +327,8 @@ const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
     counterMs,
     sampleMs: Math.max(inputs.paceMs, Math.min(counterMs, DEFAULT_SCRAPE_INTERVAL_MS)),
     minWindowMs: 4 * scrapeMs,
-    // `returnMs` is the shortest analysis of the updated stable. `query` metrics do not lengthen it, because the stage
-    // waits anyway until they have a value.
-    returnMs: Math.max(2_000, hasCountedMetric ? 2 * counterMs : 0, Math.min(shortestIntervalMs / 4, 15_000)),
+    // Each stage after the last step also waits until the metrics reflect its weight.
+    returnMs: Math.max(2_000, Math.min(shortestIntervalMs / 4, MAX_RETURN_MS)),
   };
 };
 
@@ -336,5 +339,6 @@ export const estimateMinRolloutDuration = (plan: Plan): Ms => {
     getLoadStageDurationMs(plan),
   );
   const returnsTraffic = plan.abilities.allTraffic && !isRouteOwnedByHelm(plan);
-  return stepsMs + plan.timings.standMs + (returnsTraffic ? 2 * computeMinStepDuration(plan, 'return') : 0);
+  const laterStages = (returnsTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
+  return stepsMs + plan.timings.standMs + laterStages * computeMinStepDuration(plan, 'return');
 };

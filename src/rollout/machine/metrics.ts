@@ -1,11 +1,19 @@
-import { isBaselineStep, withBaselineVerdict } from '../../analysis/baseline.ts';
-import { analyseCohort } from '../../analysis/cohort.ts';
-import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparing.ts';
-import { isLowTrafficStep, type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
-import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting.ts';
-import { getDirectScrapeInterval } from '../../analysis/direct-scrape.ts';
-import { withLearnedDispersion } from '../../analysis/dispersion-learning.ts';
-import { excludeEarlierCanarySamples } from '../../analysis/earlier-canary.ts';
+import { isBaselineStep, withBaselineVerdict } from '../../analysis/comparison/baseline.ts';
+import { analyseCohort } from '../../analysis/comparison/cohort.ts';
+import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparison/comparing.ts';
+import { buildMetricInput } from '../../analysis/comparison/metric-input.ts';
+import { applyPresetChecksToVerdict } from '../../analysis/comparison/preset-verdicts.ts';
+import {
+  applyUncountedErrorsToVerdict,
+  trackUncountedServerErrors,
+} from '../../analysis/comparison/uncounted-errors.ts';
+import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/comparison/verdict.ts';
+import { POD_NAME_PATTERN } from '../../analysis/comparison/verdict-text.ts';
+import { type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
+import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting/counting.ts';
+import { getDirectScrapeInterval } from '../../analysis/counting/direct-scrape.ts';
+import { excludeEarlierCanarySamples } from '../../analysis/counting/earlier-canary.ts';
+import { withoutOtherVersionPods } from '../../analysis/counting/pod-filter.ts';
 import {
   describeUnusableSample,
   getOtherVersion,
@@ -13,17 +21,15 @@ import {
   markMetricWithoutData,
   type SampleLookup,
 } from '../../analysis/metric-state.ts';
-import { withoutOtherVersionPods } from '../../analysis/pod-filter.ts';
-import { applyPresetChecksToVerdict } from '../../analysis/preset-verdicts.ts';
-import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/query-range.ts';
+import { withoutExpiredRecheckBaselines } from '../../analysis/recheck/expiry.ts';
+import { withLearnedDispersion } from '../../analysis/service/dispersion-learning.ts';
+import { withMeasuredServiceProfile } from '../../analysis/service/profile.ts';
+import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/thresholds/query-range.ts';
 import {
   analyseThresholdMetric,
   checkValueAgainstThresholds,
   explainBreachCausedByOldVersion,
-} from '../../analysis/threshold.ts';
-import { applyUncountedErrorsToVerdict, trackUncountedServerErrors } from '../../analysis/uncounted-errors.ts';
-import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/verdict.ts';
-import { POD_NAME_PATTERN } from '../../analysis/verdict-text.ts';
+} from '../../analysis/thresholds/threshold.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
@@ -78,10 +84,11 @@ export const recordMetricSamples = (
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
   const podsWithDecreasedCounters = results.flatMap(({ dropped }) => dropped);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
+  if (rollout.phase !== 'rolling-back') updatedRollout = withoutExpiredRecheckBaselines(updatedRollout);
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );
-  return withLargeFailureBurstWarnings({ ...updatedRollout, metrics });
+  return withMeasuredServiceProfile(withLargeFailureBurstWarnings({ ...updatedRollout, metrics }));
 };
 
 /**
@@ -182,13 +189,16 @@ const NEW_WEIGHT_PERIOD_MS: Ms = 10_000;
  * The longest regular interval between two counter queries, so that a scrape is analysed soon even if scrapes are rare.
  */
 const MAX_QUERY_INTERVAL_MS: Ms = 5_000;
+/** A stage that only waits for the next scrape asks for it at least this often. */
+const MAX_QUERY_INTERVAL_FOR_SCRAPE_MS: Ms = 2_000;
 
 const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
   if (spec.kind === 'measured') return spec.everyMs;
   const { counterMs } = rollout.plan.timings;
   const sampleMs = Math.min(rollout.plan.timings.sampleMs, MAX_QUERY_INTERVAL_MS);
   const isNew = isWeightRecentlySet(rollout, now);
-  if (hasStageFlag(rollout.stage, 'awaitsScrape')) return Math.min(sampleMs, Math.max(500, counterMs / 2));
+  if (hasStageFlag(rollout.stage, 'awaitsScrape'))
+    return Math.min(sampleMs, MAX_QUERY_INTERVAL_FOR_SCRAPE_MS, Math.max(500, counterMs / 2));
   return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
 };
 
@@ -222,6 +232,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
   if (isCountingMatchedUserTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
   const subject = getVersionUnderTest(rollout);
@@ -229,7 +240,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   for (const state of metrics) {
     const spec = findMetricSpec(state);
     if (spec === undefined || spec.kind === 'measured' || state.subject !== subject) continue;
-    inputs.push({ spec, state, isQuiet: isLowTrafficStep(rollout, state) });
+    inputs.push(buildMetricInput(rollout, spec, state));
   }
   const verdicts = analyseMetrics(inputs, {
     judgement: plan.judgement,
@@ -237,6 +248,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
     steps: countAnalysedSteps(rollout, subject),
     step: getEvidenceStepIndex(rollout, subject),
     isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
+    fullLoadStep: plan.steps.length,
     isLast: step === plan.steps.length - 1,
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
   });
@@ -284,7 +296,9 @@ const recordQueryMeasurement = (
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
   const reference = preferShortenedRangeSample(getSample(getOtherVersion(subject)));
-  const referenceValue = reference?.kind === 'value' ? reference.value : null;
+  // At full load, stable's value only reflects its health probes, so relative thresholds do not apply.
+  const isFullLoad = hasStageFlag(rollout.stage, 'isFullLoad');
+  const referenceValue = reference?.kind === 'value' && !isFullLoad ? reference.value : null;
   const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
   const noDataReason = describeUnusableSample(sample, subject);
   if (noDataReason !== null || sample?.kind !== 'value')
@@ -299,7 +313,7 @@ const recordQueryMeasurement = (
     number | null
   >;
   // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
-  if (result.kind === 'unknown' && subject === 'canary')
+  if (result.kind === 'unknown' && subject === 'canary' && !isFullLoad)
     return markMetricWithoutData(
       rollout,
       { ...metric, value },

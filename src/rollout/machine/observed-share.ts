@@ -1,6 +1,6 @@
 // Computes the canary's observed share of the traffic, and checks it against the weight.
 
-import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
+import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts';
 import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
@@ -118,7 +118,11 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const tolerance =
     Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
   const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
-  if (computeCanaryShareLowerBound(rollout, state) > expectedShare + tolerance) {
+  // A recheck has shown that the router obeys the weight, and that a client's requests stay on the canary.
+  const hasStickyClient = rollout.rechecks?.some(
+    ({ outcome, doubt }) => outcome === 'continued' && doubt.signal !== 'overload' && doubt.signal !== 'unanswered',
+  );
+  if (!hasStickyClient && computeCanaryShareLowerBound(rollout, state) > expectedShare + tolerance) {
     return buildUnconfirmedReason(
       `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(observed.share)} of ${formatCount(observed.requests)} requests`,
     );

@@ -24,6 +24,7 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
     return getPollIntervalWhileRouteSettlesMs(rollout);
   if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))
     return rollout.plan.timings.observeMs;
+  if (hasStageFlag(stage, 'isRecheck') && stage.verifiedAt !== null) return rollout.plan.timings.observeMs;
   const age = now - stage.since;
   if (age < 30_000 && hasStageFlag(stage, 'isTrafficReturn') && stage.verifiedAt !== null) return 500;
   if (age < 1_000 && hasStageFlag(stage, 'pollsQuicklyAtStart')) return 100;

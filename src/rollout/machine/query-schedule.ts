@@ -1,7 +1,7 @@
 // Decides when each metric is queried, and for which time range.
 
-import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
-import { getMinRateWindowMs } from '../../analysis/query-windows.ts';
+import { isBaselineStep, usesStableBaseline } from '../../analysis/comparison/baseline.ts';
+import { getMinRateWindowMs } from '../../analysis/thresholds/query-windows.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { SampleRequest } from '../../model/sample.ts';
 import type { MetricSpec } from '../../model/spec.ts';

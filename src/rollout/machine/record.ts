@@ -12,10 +12,11 @@ import {
   type WriteOutcome,
 } from '../../model/rollout.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
-import type { Ms } from '../../util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';
 import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
+import { recordLogsReading } from './logs.ts';
 import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
 import { getCanaryReplicasForAllTraffic } from './phases/in-place.ts';
 import { recordLoadRounds } from './phases/load.ts';
@@ -93,6 +94,8 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
       if (shouldReadDrainCounters(rollout))
         return recordDrainCounters(rollout, effect.metrics, event.samples, event.now);
       return recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
+    case 'logs-read':
+      return recordLogsReading(rollout, event.reading, event.now);
     case 'smoked':
       return recordSmokeTestOutcome(rollout, event.outcome, event.now);
     case 'loaded':
@@ -262,5 +265,12 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
     ...rollout,
     stage: { ...rollout.stage, verifiedAt: now },
     traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung, wayBackDoneAt },
+    ...markRechecksRestored(rollout, now),
+    ...(rollout.traffic.wanted.canary === ALL_TRAFFIC && { hadAllTraffic: true }),
   };
+};
+
+const markRechecksRestored = ({ rechecks, traffic }: Rollout, now: Ms): Pick<Rollout, 'rechecks'> => {
+  if (rechecks === undefined || traffic.wanted.canary === 0) return {};
+  return { rechecks: rechecks.map((recheck) => ({ ...recheck, restoredAt: recheck.restoredAt ?? now })) };
 };

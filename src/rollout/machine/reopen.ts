@@ -1,4 +1,4 @@
-import { withoutRecentScrapes } from '../../analysis/comparing.ts';
+import { withoutRecentScrapes } from '../../analysis/comparison/comparing.ts';
 import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../model/rollout.ts';

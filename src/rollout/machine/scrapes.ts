@@ -4,7 +4,7 @@ import {
   findScrapeRequirement,
   type HoldStep,
   type ScrapeRequirement,
-} from '../../analysis/query-windows.ts';
+} from '../../analysis/thresholds/query-windows.ts';
 import { getFirstFullTimeBucketEnd } from '../../model/buckets.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
@@ -27,7 +27,7 @@ const DISCOVERY_RETRY_MS: Ms = 3_000;
 const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
 const getStepIndexOrTrafficReturnStage = ({ stage, step }: Rollout): HoldStep =>
-  hasStageFlag(stage, 'isTrafficReturn') ? 'return' : step;
+  hasStageFlag(stage, 'isTrafficReturn') || hasStageFlag(stage, 'isFullLoad') ? 'return' : step;
 
 /** The timestamps of a pod's two newest samples, newest first. A `query` metric stores them in its `cursors`. */
 type ScrapeTimes = readonly [last: Ms, before: Ms];

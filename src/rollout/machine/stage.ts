@@ -128,10 +128,13 @@ const createStepRecord = (rollout: Rollout, now: Ms): StepRecord => ({
   metrics: [],
 });
 
+const isNextInSequence = (definition: StageDefinition, rollout: Rollout): boolean =>
+  !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout);
+
 /** Enters a phase at its first stage that applies. */
 export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => {
   const inPhase = { ...rollout, phase };
-  const firstStage = STAGES_BY_PHASE[phase].find((definition) => definition.applies(inPhase));
+  const firstStage = STAGES_BY_PHASE[phase].find((definition) => isNextInSequence(definition, inPhase));
   return firstStage === undefined ? inPhase : enterStage(inPhase, firstStage, now);
 };
 
@@ -139,11 +142,7 @@ export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => 
 export const findNextStageDefinition = (rollout: Rollout): StageDefinition | null => {
   const definitions = STAGES_BY_PHASE[rollout.phase];
   const index = definitions.findIndex(({ name }) => name === rollout.stage.name);
-  return (
-    definitions
-      .slice(index + 1)
-      .find((definition) => !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout)) ?? null
-  );
+  return definitions.slice(index + 1).find((definition) => isNextInSequence(definition, rollout)) ?? null;
 };
 
 export const enterStageByName = (rollout: Rollout, name: StageName, now: Ms): Rollout => {

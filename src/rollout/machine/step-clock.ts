@@ -55,10 +55,13 @@ export const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
 
 /**
  * True if a metric became suspicious after its step ended, while the canary was scaling up or getting all traffic. The
- * rollout does not advance until the suspicion clears.
+ * rollout does not advance until the suspicion clears. That needs traffic, which the canary lacks after a recheck.
  */
 export const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
-  hasStageFlag(rollout.stage, 'blocksOnSuspectMetric') && !rollout.skipsSteps && hasSuspectMetric(rollout);
+  hasStageFlag(rollout.stage, 'blocksOnSuspectMetric') &&
+  !rollout.skipsSteps &&
+  rollout.traffic.wanted.canary > 0 &&
+  hasSuspectMetric(rollout);
 
 /**
  * Adds up the time that a step is extended only because a metric is suspicious. All steps share one budget for this

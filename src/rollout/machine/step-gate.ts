@@ -1,4 +1,6 @@
+import { getLastRecheckEnd } from '../../analysis/recheck/doubt.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
+import { LOGS_METRIC_NAME } from '../../model/logs.ts';
 import type { PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
@@ -12,6 +14,7 @@ import {
   hasDataForCurrentWeight,
   isAwaitingDelayedData,
 } from './delayed-providers.ts';
+import { areLogsSuspect, findLogsFailure, findLogsWait, needsFinalLogsRead } from './logs.ts';
 import { checkObservedShare, MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
 import { checkCanaryIdleAfterSwitch, listWaitsForStableBaseline } from './switch-gate.ts';
@@ -29,7 +32,7 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
-const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
+export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
   if (rollout.plan.judgement.mode === 'dry-run') return [];
   if (isZeroWeightStep(rollout) && !isCountingMatchedUserTraffic(rollout)) return [];
   const metrics: [MetricSpec, MetricState][] = [];
@@ -69,6 +72,8 @@ export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[]
     const wait = findMetricWait(rollout, spec, state);
     if (wait !== null) waits.push(wait);
   }
+  const logsWait = findLogsWait(rollout);
+  if (logsWait !== null) waits.push(logsWait);
   return waits;
 };
 
@@ -104,6 +109,7 @@ export const lacksEndOfStepSample = (rollout: Rollout, { sampledAt, noDataSince 
   (sampledAt ?? 0) < rollout.stage.countedUntil;
 
 export const isAwaitingEndOfStepData = (rollout: Rollout): boolean =>
+  needsFinalLogsRead(rollout) ||
   listMetricsThatCanFailRollout(rollout).some(
     ([spec, state]) =>
       (spec.kind !== 'measured' && lacksEndOfStepSample(rollout, state)) || isAwaitingDelayedData(rollout, spec, state),
@@ -139,9 +145,10 @@ export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean
  */
 export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
+  if (hasStageFlag(stage, 'isRecheck')) return false;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
-  if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout)) return false;
+  if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout) || findLogsWait(rollout) !== null) return false;
   if (
     listMetricsThatCanFailRollout(rollout).some(
       ([spec, state]) => spec.onNoData !== 'ignore' && !hasDataForCurrentWeight(rollout, spec, state),
@@ -158,8 +165,9 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   );
 };
 
-const isMetricSuspect = ({ metrics }: Rollout, metric: string): boolean =>
-  metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
+const isMetricSuspect = (rollout: Rollout, metric: string): boolean =>
+  (metric === LOGS_METRIC_NAME && areLogsSuspect(rollout)) ||
+  rollout.metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
 
 /** Returns the waits caused by suspicious metrics. They block every stage that would raise the weight. */
 export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] =>
@@ -169,6 +177,7 @@ export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] 
 
 /** True if a metric that can fail the rollout looks worse on the canary, and so keeps the weight from rising. */
 export const hasSuspectMetric = (rollout: Rollout): boolean =>
+  areLogsSuspect(rollout) ||
   listMetricsThatCanFailRollout(rollout).some(
     ([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null,
   );
@@ -179,14 +188,31 @@ export const hasSuspectMetric = (rollout: Rollout): boolean =>
  * then, so they do not delay a good release (test/bench/judgement).
  */
 export const isStepClockStopped = (rollout: Rollout): boolean =>
-  rollout.paused !== null || listReasonsStepMustWait(rollout).some(({ kind }) => kind === 'no-data');
+  rollout.paused !== null ||
+  listReasonsStepMustWait(rollout).some(
+    ({ kind, metric }) => kind === 'no-data' && !isAwaitingFirstScrape(rollout, metric),
+  );
+
+/**
+ * True while a new canary cannot have been scraped yet. Its first scrape covers its requests until then, so the step's
+ * clock runs.
+ */
+const isAwaitingFirstScrape = ({ metrics, stage, plan }: Rollout, name: string): boolean =>
+  metrics.some((metric) => metric.name === name && metric.streams.length > 0 && metric.sampledAt === null) &&
+  stage.countedUntil < (stage.verifiedAt ?? stage.since) + 2 * plan.timings.counterMs;
 
 /**
  * Returns why the metrics fail the release, or null. The causes are a failed metric, data that is missing for too long,
  * and a traffic share that does not match the weight.
  */
 export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
-  for (const [spec, state] of listMetricsThatCanFailRollout(rollout)) {
+  // A failure without doubt comes first, because it needs no recheck.
+  const metrics = listMetricsThatCanFailRollout(rollout).toSorted(
+    ([, a], [, b]) => Number(a.verdict.doubt !== undefined) - Number(b.verdict.doubt !== undefined),
+  );
+  for (const [spec, state] of metrics) {
+    // A doubt can only be rechecked once the canary has its weight back from the previous recheck.
+    if (state.verdict.doubt !== undefined && getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY) continue;
     if (state.verdict.kind === 'failed') {
       const { explanation, cause } = state.verdict;
       const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';
@@ -195,6 +221,7 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
   }
   if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;
   return (
+    findLogsFailure(rollout) ??
     checkCanaryIdleAfterSwitch(rollout) ??
     checkNoDataTimeout(rollout, now) ??
     (isStepIntervalOver(rollout) ? checkObservedShare(rollout) : null)

@@ -1,6 +1,6 @@
 // `route: selector` exposes all users to the canary at once. Missing data therefore blocks the switch, and after the
 // switch it fails the rollout without a long wait.
-import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
+import { isBaselineStep, usesStableBaseline } from '../../analysis/comparison/baseline.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';

@@ -43,8 +43,14 @@ const buildLastReleaseRecord = (
   previous: LastRelease,
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
-  if (!rollout.undoes)
-    return { ...pickWorkflowRunAttemptFields(run), ...(isRollbackRelease(target) && { isRollback: true }) };
+  if (!rollout.undoes) {
+    const profile = { ...previous.profile, ...rollout.profile };
+    return {
+      ...pickWorkflowRunAttemptFields(run),
+      ...(isRollbackRelease(target) && { isRollback: true }),
+      ...(Object.keys(profile).length > 0 && { profile }),
+    };
+  }
   // If `command: rollback` is undone, its ReplicaSet stays available to later rollbacks, because that version has
   // served users before.
   if (isRollbackRelease(target)) return null;

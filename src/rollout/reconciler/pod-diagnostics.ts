@@ -1,4 +1,4 @@
-import { groupCanaryLogErrors } from '../../analysis/pods/error-lines.ts';
+import { groupCanaryLogErrors } from '../../analysis/logs/error-groups.ts';
 import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../kube/objects/objects.ts';
 import type { PodNote } from '../../model/outcome.ts';
 import {
@@ -11,6 +11,7 @@ import type { Rollout } from '../../model/rollout.ts';
 import type { VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { listFailedJobCheckPods } from './jobs.ts';
+import { hideSecretsInLogLine } from './log-secrets.ts';
 import { readObjectsIntoCache } from './observe.ts';
 import { listContainerStates, readFailedPodStatesAndLogs, sortPodsWorstFirst } from './pod-notes.ts';
 
@@ -76,7 +77,8 @@ export const readPodDiagnostics = async (
   ]);
   // Stable's logs are read only if the canary logged errors that must be compared with them.
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
-  const errors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
+  const groups = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
+  const errors = groups.map((group) => ({ ...group, line: hideSecretsInLogLine(group.line) }));
   return { weight: rollout.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
 };
 

@@ -1,8 +1,10 @@
 // Reads the container states and last log lines of failed pods, for the report.
+
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { createObjectRef, type KubeObject, POD } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { PodNote } from '../../ports/reporter.ts';
+import { hideSecretsInLogLine } from './log-secrets.ts';
 
 const MAX_PODS = 3;
 const MAX_LOG_LINES = 20;
@@ -48,7 +50,7 @@ const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: Abo
   );
   if (logs.kind !== 'ok') return { ...note, lines: [] };
   const lines = logs.value.split(/\r?\n/).filter((line) => line.trim() !== '');
-  return { ...note, lines: lines.slice(-MAX_LOG_LINES) };
+  return { ...note, lines: lines.slice(-MAX_LOG_LINES).map(hideSecretsInLogLine) };
 };
 
 export const listContainerStates = (pod: KubeObject): readonly ContainerState[] =>

@@ -19,6 +19,7 @@ import {
   readNodesIfDigestsDiffer,
   readObjectsIntoCache,
 } from './observe.ts';
+import { readLogErrorCounts } from './read-logs.ts';
 import { bindMetricQueries, type RawQueryMode, treatScaledToZeroAsIdle } from './sampling.ts';
 import { runSmokeTests } from './smoke.ts';
 import { readWatchdogStartupProgress } from './watchdog.ts';
@@ -80,6 +81,8 @@ const executeEffect = (
       return executePollEffect(context, rollout, effect, loopState, abortSignal);
     case 'query':
       return executeQueryEffect(context, rollout, effect, loopState, abortSignal);
+    case 'logs':
+      return executeLogsEffect(context, rollout, effect, loopState, abortSignal);
     case 'load':
       return executeLoadEffect(context, effect, loopState, abortSignal);
     case 'smoke':
@@ -203,6 +206,18 @@ const queryMetricSamples = async (
   );
 };
 
+const executeLogsEffect = async (
+  context: ReconcileContext,
+  rollout: Rollout,
+  { id, from }: EffectOfKind<'logs'>,
+  { cache }: LoopState,
+  abortSignal: AbortSignal,
+): Promise<RolloutEvent> => {
+  const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
+  const reading = await readLogErrorCounts(context, { rollout, cache, from, signal });
+  return { kind: 'logs-read', effect: id, now: context.clock.now(), reading };
+};
+
 const executeLoadEffect = async (
   { clock }: ReconcileContext,
   effect: EffectOfKind<'load'>,
@@ -297,6 +312,12 @@ const writeToCluster = async (
 const toEffectFailureEvent = (effect: Effect, now: Ms, reason: string): RolloutEvent => {
   const eventBase = { effect: effect.id, now } as const;
   switch (effect.kind) {
+    case 'logs':
+      return {
+        ...eventBase,
+        kind: 'logs-read',
+        reading: { kind: 'unreadable', from: effect.from, to: now, why: reason },
+      };
     case 'write':
     case 'resize':
       return { ...eventBase, kind: 'written', outcome: { kind: 'failed', code: 'cluster-unreachable', reason } };

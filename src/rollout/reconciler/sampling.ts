@@ -1,5 +1,5 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
-import { shortenQueryRanges } from '../../analysis/query-range.ts';
+import { shortenQueryRanges } from '../../analysis/thresholds/query-range.ts';
 import type { ObjectCache } from '../../kube/objects/objects.ts';
 import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../model/endpoint-placeholders.ts';
 import { getStaticPlaceholderValues } from '../../model/placeholder-names.ts';
@@ -49,7 +49,8 @@ const buildMetricQueryForVersion = (
     }
     case 'latency': {
       const histogram = (isCanary ? spec.canaryHistogram : null) ?? spec.histogram;
-      return { ...common, kind: 'latency', histogram: fillPlaceholders(histogram), bound: spec.bound };
+      const { bound, form } = spec;
+      return { ...common, kind: 'latency', histogram: fillPlaceholders(histogram), bound, ...(form && { form }) };
     }
     case 'measured':
       return { ...common, kind: 'measured', query: fillPlaceholders(spec.query), ...(raw !== null && { [raw]: true }) };
@@ -138,6 +139,8 @@ export const bindMetricQueries = (
         arm: version,
         replicaLabels: spec.replicaLabels,
         pods: workload.getPodsRef(cache, target, version),
+        ...(spec.kind !== 'measured' &&
+          spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
       };
       const endpoint = spec.endpoint && bindEndpointPlaceholders(spec.endpoint, values);
       if (endpoint !== undefined)

@@ -1,6 +1,6 @@
-import { withoutRecentScrapes } from '../../analysis/comparing.ts';
+import { withoutRecentScrapes } from '../../analysis/comparison/comparing.ts';
 import { NO_PENDING_SHARE } from '../../analysis/metric-state.ts';
-import { finaliseOpenDispersionWindows } from '../../analysis/overdispersion.ts';
+import { finaliseOpenDispersionWindows } from '../../analysis/service/overdispersion.ts';
 import { canRouteAcrossNamespaces } from '../../kube/objects/cross-namespace.ts';
 import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';

@@ -11,6 +11,7 @@ import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import {
   buildStickyUnsupportedFinding,
+  getStickyRoundSuffix,
   type StickyAdapter,
   type StickyRoute,
   type StickyVersion,
@@ -37,14 +38,14 @@ const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
  * Builds the operations that set a TraefikService's sticky cookie. Each rollout uses its own cookie name, even if the
  * user has one. Under a fixed name, a cookie from an earlier rollout would stay valid, because its value only hashes
  * namespace, Service and port (sticky.go, AddHandler). The name includes the port, so that TraefikServices for
- * different ports do not overwrite each other's cookie.
+ * different ports do not overwrite each other's cookie. A new round needs a new name too.
  */
 const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undefined): readonly PatchOperation[] => {
   const { name, maxAge } = route.cookie;
   const originalCookie = asRecord(asRecord(route.original)['cookie']);
   const port = stable && getTraefikServiceEntry(stable).port;
   const desiredConfig = cloneJsonWithChanges({
-    cookie: { httpOnly: true, ...originalCookie, name: `${name}-${port}`, maxAge },
+    cookie: { httpOnly: true, ...originalCookie, name: `${name}-${port}${getStickyRoundSuffix(route)}`, maxAge },
   });
   return toCanonicalJson(desiredConfig) === toCanonicalJson(readStickyConfig(route))
     ? []

@@ -1,24 +1,27 @@
-import { findObviousFailure } from '../../../src/analysis/backstop.ts';
-import { applyLatestDispersionEstimate, withLearnedDispersion } from '../../../src/analysis/dispersion-learning.ts';
+import { findObviousFailure } from '../../../src/analysis/comparison/backstop.ts';
 import {
   addRequestCounts,
   computeEvidenceScore,
   type EvidenceSettings,
   NO_EVIDENCE,
   updateEvidence,
-} from '../../../src/analysis/evidence.ts';
-import {
-  addReferenceCountsToDispersionEstimate,
-  createDispersionState,
-  recordFailureBurstsOfTestedVersion,
-} from '../../../src/analysis/overdispersion.ts';
+} from '../../../src/analysis/comparison/evidence.ts';
 import {
   analyseMetrics,
   buildEvidenceSettings,
   type EvidenceSpec,
   MIN_FAILURES_FOR_ROLLBACK,
   ODDS_THRESHOLDS,
-} from '../../../src/analysis/verdict.ts';
+} from '../../../src/analysis/comparison/verdict.ts';
+import {
+  applyLatestDispersionEstimate,
+  withLearnedDispersion,
+} from '../../../src/analysis/service/dispersion-learning.ts';
+import {
+  addReferenceCountsToDispersionEstimate,
+  createDispersionState,
+  recordFailureBurstsOfTestedVersion,
+} from '../../../src/analysis/service/overdispersion.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts, Rollout } from '../../../src/model/rollout.ts';
 import { isStepClockStopped } from '../../../src/rollout/machine/step-gate.ts';

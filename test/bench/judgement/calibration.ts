@@ -1,4 +1,4 @@
-import { calibrateMetric } from '../../../src/analysis/calibration.ts';
+import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 import { SIMULATED_ERROR_METRIC } from './action-decider.ts';

@@ -1,5 +1,5 @@
-import { computeEvidenceScore } from '../../../src/analysis/evidence.ts';
-import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../../src/analysis/verdict.ts';
+import { computeEvidenceScore } from '../../../src/analysis/comparison/evidence.ts';
+import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../../src/analysis/comparison/verdict.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import { SIMULATED_ERROR_METRIC, simulateActionRelease } from './action-decider.ts';
 import { SIMULATED_STEP_SECONDS, SIMULATED_WEIGHTS, type SimulatedReleaseResult } from './ramp.ts';

@@ -1,4 +1,4 @@
-import type { PodScrapeCounts } from '../../../src/analysis/overdispersion.ts';
+import type { PodScrapeCounts } from '../../../src/analysis/service/overdispersion.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../src/model/sample.ts';
 import type { SeededRandom } from './random.ts';

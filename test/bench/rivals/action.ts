@@ -1,6 +1,12 @@
 import { type ActionInputs, formatLogTail, startAction } from '../../e2e/harness/action.ts';
 import { buildAppHttpRoute, buildHttpService, buildImageRef } from '../../e2e/harness/objects.ts';
-import { buildShortReleaseInputs, deployShop, type E2eShop, type SuiteContext } from '../../e2e/harness/shop.ts';
+import {
+  buildShortReleaseInputs,
+  deployShop,
+  type E2eShop,
+  issueAccountKubeconfig,
+  type SuiteContext,
+} from '../../e2e/harness/shop.ts';
 import { createHttpSender } from '../../e2e/stack/senders.ts';
 import { PORT } from '../../e2e/stack/settings.ts';
 import type { RouterDataPlane } from '../../e2e/suites/routers/case.ts';
@@ -26,6 +32,8 @@ export const releaseWithAction = async (
 ): Promise<ContenderOutcome> => {
   const inputs = {
     ...buildShortReleaseInputs(shop, buildImageRef(CONTENDER_APP_NAME, version), CONTENDER_APP_NAME),
+    // A whole benchmark outlasts one token.
+    kubeconfig: await issueAccountKubeconfig(context, shop.namespace, 'release'),
     metrics: METRICS,
     weights: CONTENDER_PLAN.weights.join(', '),
     interval: `${CONTENDER_PLAN.stepSeconds}s`,
@@ -56,6 +64,11 @@ const createActionContender = (name: string, key: string, extraInputs: ActionInp
 
 /** The shipped bundle with only `prometheus` set. It finds the pods' metrics endpoint through their annotation. */
 export const defaultActionContender = createActionContender('Canary Rollout, default settings', 'ours', {});
+
+/** The action with the quick start's metrics. The other configurations only compare the rate of 5xx responses. */
+export const presetContender = createActionContender('Canary Rollout, preset: auto', 'ours-preset', {
+  metrics: '- preset: auto',
+});
 
 /** The action with `scrape: off`, which reads metrics only from Prometheus. */
 export const prometheusOnlyContender = createActionContender('Canary Rollout, Prometheus', 'ours-store', {

@@ -4,6 +4,7 @@ import { deployShop, type SuiteContext } from '../../e2e/harness/shop.ts';
 import { PROMETHEUS_URL } from '../../e2e/stack/settings.ts';
 import {
   applyObjectsServerSide,
+  build2xxShareQuery,
   buildContenderDeployment,
   CONTENDER_APP_NAME,
   CONTENDER_PLAN,
@@ -12,19 +13,22 @@ import {
   type ContenderVerdict,
   patchWorkloadImage,
   pollUntilNonNull,
+  type SuccessDefinition,
 } from './contender.ts';
 
 const buildRolloutApiPath = (namespace: string): string =>
   `/apis/argoproj.io/v1alpha1/namespaces/${namespace}/rollouts/${CONTENDER_APP_NAME}`;
 
 /**
- * Uses the same metric, window and threshold as Flagger. An empty result passes, or a healthy release would be aborted
- * before its first request.
+ * Uses the same metric, window and threshold as Flagger. With `not-5xx` an empty result passes, or a healthy release
+ * would be aborted before its first request. With `2xx` it fails, so the first measurement waits for one window.
  */
-const buildAnalysisTemplate = (namespace: string, intervalSeconds: number): object => {
+const buildAnalysisTemplate = (namespace: string, intervalSeconds: number, success: SuccessDefinition): object => {
   const pods = `namespace="${namespace}",pod_template_hash="{{args.hash}}"`;
   const buildRateQuery = (extraMatcher: string): string =>
     `sum(rate(http_requests_total{${pods}${extraMatcher}}[${CONTENDER_PLAN.stepSeconds}s]))`;
+  const query =
+    success === '2xx' ? build2xxShareQuery(pods) : `${buildRateQuery(',code!~"5.."')} / ${buildRateQuery('')}`;
   return {
     apiVersion: 'argoproj.io/v1alpha1',
     kind: 'AnalysisTemplate',
@@ -35,10 +39,11 @@ const buildAnalysisTemplate = (namespace: string, intervalSeconds: number): obje
         {
           name: 'success',
           interval: `${intervalSeconds}s`,
+          ...(success === '2xx' && { initialDelay: `${CONTENDER_PLAN.stepSeconds}s` }),
           failureLimit: 0,
           successCondition: `len(result) == 0 || isNaN(result[0]) || result[0] >= ${CONTENDER_PLAN.leastSuccessPercent / 100}`,
           provider: {
-            prometheus: { address: PROMETHEUS_URL, query: `${buildRateQuery(',code!~"5.."')} / ${buildRateQuery('')}` },
+            prometheus: { address: PROMETHEUS_URL, query },
           },
         },
       ],
@@ -136,9 +141,9 @@ const releaseWithArgo = async (
 };
 
 /** Creates the Argo Rollouts contender, whose background analysis aborts at the first failed measurement. */
-export const createArgoContender = (intervalSeconds: number): Contender => ({
-  name: `Argo Rollouts 1.9.1, failureLimit 0, ${intervalSeconds} s`,
-  key: `argo-${intervalSeconds}`,
+export const createArgoContender = (intervalSeconds: number, success: SuccessDefinition = 'not-5xx'): Contender => ({
+  name: `Argo Rollouts 1.9.1, failureLimit 0, ${intervalSeconds} s${success === '2xx' ? ', 2xx query' : ''}`,
+  key: `argo-${intervalSeconds}${success === '2xx' ? '-2xx' : ''}`,
   install: async (context, namespace) => {
     const selector = { app: CONTENDER_APP_NAME };
     const shop = await deployShop(context, namespace, [
@@ -146,7 +151,7 @@ export const createArgoContender = (intervalSeconds: number): Contender => ({
       buildHttpService(namespace, `${CONTENDER_APP_NAME}-canary`, selector),
     ]);
     await applyObjectsServerSide(context, [
-      buildAnalysisTemplate(namespace, intervalSeconds),
+      buildAnalysisTemplate(namespace, intervalSeconds, success),
       buildArgoRollout(namespace),
       ...buildTraefikRouteObjects(namespace),
     ]);

@@ -21,6 +21,19 @@ export const CONTENDER_PLAN = {
   longestMs: 240_000,
 } as const;
 
+/**
+ * Which responses a rival counts as successes. `not-5xx` is the usual success rate. `2xx` is the query of a team that
+ * has thought of 404s and of a canary without responses.
+ */
+export type SuccessDefinition = 'not-5xx' | '2xx';
+
+/** Builds a query for the share of 2xx responses, which is 0 if the pods count no response. */
+export const build2xxShareQuery = (pods: string): string => {
+  const buildRate = (matchers: string): string =>
+    `sum(rate(http_requests_total{${matchers}}[${CONTENDER_PLAN.stepSeconds}s]))`;
+  return `(${buildRate(`${pods},code=~"2.."`)} / (${buildRate(pods)} > 0)) or vector(0)`;
+};
+
 /** Builds the Deployment of the version that serves before the first release. */
 export const buildContenderDeployment = (namespace: string): KubeObject =>
   buildAppDeployment({

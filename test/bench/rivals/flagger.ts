@@ -2,8 +2,10 @@ import { getStringAtPath } from '../../e2e/harness/json.ts';
 import { apiPaths } from '../../e2e/harness/kube.ts';
 import { buildImageRef } from '../../e2e/harness/objects.ts';
 import { deployShop, type SuiteContext } from '../../e2e/harness/shop.ts';
+import { PROMETHEUS_URL } from '../../e2e/stack/settings.ts';
 import {
   applyObjectsServerSide,
+  build2xxShareQuery,
   buildContenderDeployment,
   CONTENDER_APP_NAME,
   CONTENDER_PLAN,
@@ -12,13 +14,30 @@ import {
   type ContenderVerdict,
   patchWorkloadImage,
   pollUntilNonNull,
+  type SuccessDefinition,
 } from './contender.ts';
 
+const METRIC_BY_SUCCESS: Readonly<Record<SuccessDefinition, object>> = {
+  'not-5xx': { name: 'request-success-rate' },
+  '2xx': { name: 'success', templateRef: { name: 'success' } },
+};
+
+/** The primary's pods have one more part in their names, so the pattern matches only the canary's. */
+const build2xxMetricTemplate = (namespace: string): object => ({
+  apiVersion: 'flagger.app/v1beta1',
+  kind: 'MetricTemplate',
+  metadata: { name: 'success', namespace },
+  spec: {
+    provider: { type: 'prometheus', address: PROMETHEUS_URL },
+    query: `100 * (${build2xxShareQuery(`namespace="${namespace}",pod=~"${CONTENDER_APP_NAME}-[0-9a-z]+-[0-9a-z]+"`)})`,
+  },
+});
+
 /**
- * A threshold of 1 and an interval of 10 s are Flagger's minimums, and it raises lower values. The metric is Flagger's
- * built-in success rate.
+ * A threshold of 1 and an interval of 10 s are Flagger's minimums, and it raises lower values. The metric for
+ * `not-5xx` is Flagger's built-in success rate.
  */
-const buildFlaggerCanary = (namespace: string): object => ({
+const buildFlaggerCanary = (namespace: string, success: SuccessDefinition): object => ({
   apiVersion: 'flagger.app/v1beta1',
   kind: 'Canary',
   metadata: { name: CONTENDER_APP_NAME, namespace },
@@ -38,7 +57,7 @@ const buildFlaggerCanary = (namespace: string): object => ({
       stepWeights: [...CONTENDER_PLAN.weights],
       metrics: [
         {
-          name: 'request-success-rate',
+          ...METRIC_BY_SUCCESS[success],
           interval: `${CONTENDER_PLAN.stepSeconds}s`,
           thresholdRange: { min: CONTENDER_PLAN.leastSuccessPercent },
         },
@@ -77,15 +96,16 @@ const releaseWithFlagger = async (
   return { verdict: verdict ?? 'no verdict', reason: verdict === null ? `still ${await readPhase()}` : '' };
 };
 
-export const flaggerContender: Contender = {
-  name: 'Flagger 1.44.0, threshold 1, 10 s',
-  key: 'flagger',
+export const createFlaggerContender = (success: SuccessDefinition = 'not-5xx'): Contender => ({
+  name: `Flagger 1.44.0, threshold 1, 10 s${success === '2xx' ? ', 2xx query' : ''}`,
+  key: success === '2xx' ? 'flagger-2xx' : 'flagger',
   install: async (context, namespace) => {
     const app = buildContenderDeployment(namespace);
     const shop = await deployShop(context, namespace, [app]);
-    await applyObjectsServerSide(context, [buildFlaggerCanary(namespace)]);
+    if (success === '2xx') await applyObjectsServerSide(context, [build2xxMetricTemplate(namespace)]);
+    await applyObjectsServerSide(context, [buildFlaggerCanary(namespace, success)]);
     const isReady = async (): Promise<boolean> => (await readCanaryPhase(context, namespace)) === 'Initialized';
     await context.kube.until(`Flagger to take over ${namespace}`, isReady, 120_000);
     return { host: shop.host, release: (version) => releaseWithFlagger(context, namespace, version) };
   },
-};
+});

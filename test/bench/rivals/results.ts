@@ -3,9 +3,9 @@ import { formatAlignedTable } from '../../e2e/harness/table.ts';
 import type { Contender, ContenderOutcome } from './contender.ts';
 import type { VersionResponseStats } from './users.ts';
 
-/** A kind of version that the benchmark releases: one of two bad versions, or a good one. */
+/** A kind of version that the benchmark releases: a bad version, or a good one. */
 export interface BenchReleaseKind {
-  readonly key: 'fifty' | 'five' | 'good';
+  readonly key: 'fifty' | 'five' | 'notfound' | 'hang' | 'good';
   readonly description: string;
   /** The suffix of the image tag that makes the version fail. */
   readonly tag: string;
@@ -14,6 +14,8 @@ export interface BenchReleaseKind {
 export const BENCH_RELEASE_KINDS: readonly BenchReleaseKind[] = [
   { key: 'fifty', description: '50% more errors', tag: '-bad50' },
   { key: 'five', description: '5% more errors', tag: '-bad5' },
+  { key: 'notfound', description: '404 for every request', tag: '-notfound' },
+  { key: 'hang', description: 'every request hangs', tag: '-hang' },
   { key: 'good', description: 'as good as stable', tag: '' },
 ];
 
@@ -113,14 +115,17 @@ const formatGoalLine = (description: string, measured: number, limit: number): s
   return `${measured <= limit ? 'met   ' : 'MISSED'}  ${description}: ${measured.toFixed(1)}, at most ${limit.toFixed(1)}`;
 };
 
-const ACTION_CONTENDER_KEYS = ['ours', 'ours-store', 'ours-scrape'] as const;
+const ACTION_CONTENDER_KEYS = ['ours', 'ours-store', 'ours-scrape', 'ours-preset'] as const;
 
 /** Formats one line per goal, with its measured value and its limit. */
 export const formatContenderGoals = (results: readonly ContenderResult[]): readonly string[] => {
   const flaggerLimit = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', 'flagger')) / 10;
   const argoLimit = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', 'argo-2')) / 2;
   return ACTION_CONTENDER_KEYS.flatMap((key) => {
-    const bad = [...selectResults(results, 'fifty', key), ...selectResults(results, 'five', key)];
+    // Only a preset looks for 404s and hangs.
+    const faults =
+      key === 'ours-preset' ? (['fifty', 'five', 'notfound', 'hang'] as const) : (['fifty', 'five'] as const);
+    const bad = faults.flatMap((fault) => selectResults(results, fault, key));
     const good = selectResults(results, 'good', key);
     const name = [...bad, ...good][0]?.contender.name ?? key;
     const harm = computeMeanHarmOfRollbacks(selectResults(results, 'fifty', key));

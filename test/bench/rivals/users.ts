@@ -12,6 +12,8 @@ export interface VersionResponseStats {
 }
 
 export interface ContenderTraffic {
+  /** Counts the requests that time out from now on as this version's, because they have no response to name it. */
+  blameTimeoutsOn(version: string): void;
   of(version: string): VersionResponseStats;
   /**
    * Returns the number of requests so far that no pod answered, because the proxy rejected them or the connection
@@ -29,6 +31,8 @@ interface ResponseCount {
 }
 
 const NO_VERSION = 'none';
+/** The senders give up after 10 s. Their timer may fire slightly early. */
+const MIN_TIMEOUT_MS = 9_900;
 
 /** Waits until the host responds, and then sends it traffic until `end` is called. */
 export const startContenderTraffic = async (
@@ -37,12 +41,14 @@ export const startContenderTraffic = async (
 ): Promise<ContenderTraffic> => {
   await waitUntilAppResponds(sender);
   const counts = new Map<string, ResponseCount>();
+  let releasedVersion = NO_VERSION;
   const load = startOpenLoopLoad({
     sender,
     rps: CONTENDER_RPS,
     seconds: 24 * 3600,
     seed,
-    onAnswer: ({ version, code, sentAt }) => {
+    onAnswer: ({ version: responder, code, sentAt, endedAt }) => {
+      const version = code === 0 && endedAt - sentAt >= MIN_TIMEOUT_MS ? releasedVersion : responder;
       const count = counts.get(version) ?? { answers: 0, failed: 0, first: sentAt, last: sentAt };
       counts.set(version, count);
       count.answers += 1;
@@ -52,6 +58,9 @@ export const startContenderTraffic = async (
     },
   });
   return {
+    blameTimeoutsOn: (version) => {
+      releasedVersion = version;
+    },
     of: (version) => {
       const { answers, failed, first, last } = counts.get(version) ?? { answers: 0, failed: 0, first: 0, last: 0 };
       return { answers, failed, exposedMs: last - first };

@@ -15,6 +15,8 @@ import { renderManifestFile } from './cluster.ts';
 import { HANDOVER_CASES } from './handover.ts';
 import { HELM_EXAMPLE_CASE } from './helm-example.ts';
 import { LOAD_CASES } from './load.ts';
+import { LOGS_CASES } from './logs.ts';
+import { POD_CASES } from './pods.ts';
 import { runRollbackReportCase } from './report.ts';
 import type { CaseNamespace, RealNodeSetup } from './scene.ts';
 import { SELECTOR_CASES } from './selector.ts';
@@ -169,6 +171,8 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   ...HANDOVER_CASES,
   ...CLI_CASES,
   ...LOAD_CASES,
+  ...LOGS_CASES,
+  ...POD_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: runGoodReleaseCase },
   {
     name: 'keep-alive',

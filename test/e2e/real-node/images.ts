@@ -29,6 +29,7 @@ const IMAGES = {
       'hang',
       'not-found',
       'empty',
+      'leak',
       'unauthorized',
       'fail50',
       'fail100',
@@ -36,6 +37,8 @@ const IMAGES = {
       'v3',
       'bad-migration',
       'bad-worker',
+      'job-errors',
+      'caught',
     ],
   },
   queue: {
@@ -46,7 +49,7 @@ const IMAGES = {
   fastapi: {
     layers: ['fastapi'],
     command: ['python3', '-m', 'uvicorn', 'main:app', '--host', '0.0.0.0', '--port', '8080'],
-    tags: ['v1', 'v2', 'hang', 'fail-pay'],
+    tags: ['v1', 'v2', 'hang', 'fail-pay', 'job-errors'],
   },
   spring: { layers: ['spring'], command: ['/opt/java/bin/java', '-jar', 'app.jar'], tags: ['v1', 'v2'] },
 } as const satisfies Readonly<Record<string, ImageRecipe>>;

@@ -23,6 +23,8 @@ export interface RealNodeSetup {
   readonly workers?: number;
   readonly cpuLimit?: string;
   readonly hasProbe?: boolean;
+  /** Replaces the app's `httpGet` readiness probe. */
+  readonly probe?: object;
   /** Deploys the app with the team's own tools, instead of manifests/app.yaml. */
   readonly deploy?: (namespace: string, images: PushedImages) => Promise<void>;
   /**
@@ -114,7 +116,7 @@ const createQuickStartAccount = async (namespace: string): Promise<string> => {
 const deployApp = async (images: PushedImages, namespace: string, setup: RealNodeSetup): Promise<void> => {
   const { app, replicas = 2, workers = 1, cpuLimit = '2', hasProbe = true } = setup;
   const { metricsPath, probePath } = APPS[app];
-  const probe = hasProbe ? `{ httpGet: { path: ${probePath}, port: http } }` : 'null';
+  const probe = hasProbe ? JSON.stringify(setup.probe ?? { httpGet: { path: probePath, port: 'http' } }) : 'null';
   const values = { namespace, image: images.byTag(app, 'v1'), replicas, workers, cpu: cpuLimit, metricsPath, probe };
   await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('app.yaml', values));
   await runClusterKubectl(['-n', namespace, 'rollout', 'status', 'deployment/checkout', '--timeout=5m']);

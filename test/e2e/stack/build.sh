@@ -8,6 +8,7 @@
 #   build.sh routers          after tier 1: CRDs of the routers that have no data plane here; takes seconds
 #   build.sh rivals           Flagger and Argo Rollouts, for npx node test/bench/rivals.ts; takes 4 more minutes
 #   build.sh proxies          nginx and HAProxy, from Debian's packages; takes seconds
+#   build.sh prometheus3 histograms   Prometheus 3 and an app with native histograms, both compiled
 #   build.sh tools            actionlint and act
 #   build.sh kwok             one component
 #
@@ -38,6 +39,8 @@ declare -A PIN=(
   [skipper]=0.16.0
   [proxies]=debian # the host's Debian release decides, because mirrors keep no older versions
   [stores]=2.19.1  # OpenSearch version; the other metrics providers come from Debian
+  [prometheus3]=0.311.3 # the Go module of Prometheus 3.11.3; Debian and conda-forge have only 2.x
+  [histograms]=1.23.2   # client_golang
   [flagger]=1.44.0
   [argo]=1.9.1
   [actionlint]=1.7.12 # conda-forge
@@ -126,6 +129,18 @@ build_collector() {
     go.opentelemetry.io/collector/{otelcol,receiver/otlpreceiver,service/telemetry/otelconftelemetry}@v"$1" \
     go.opentelemetry.io/collector/confmap/provider/fileprovider@v1.54.0
   go build -trimpath -ldflags='-s -w' -o "$BIN/collector" .
+}
+
+build_prometheus3() {
+  copy_sources "$(module_dir "github.com/prometheus/prometheus@v$1")"
+  go build -trimpath -tags remove_all_sd -ldflags='-s -w' -o "$BIN/prometheus3" ./cmd/prometheus
+}
+
+build_histograms() {
+  cp "$HERE/../../conformance/prometheus/app/main.go" .
+  go mod init tools/histograms
+  go get github.com/prometheus/client_golang/prometheus{,/promhttp}@v"$1"
+  go build -trimpath -ldflags='-s -w' -o "$BIN/histograms" .
 }
 
 build_jaeger() {
@@ -285,7 +300,13 @@ ensure_packages() {
 }
 
 # --- main -------------------------------------------------------------------
-stamp_of() { { echo "${PIN[$1]}"; declare -f "build_$1" manifests conda_programs install_go copy_sources; } | sha256sum | cut -d' ' -f1; }
+stamp_of() {
+  {
+    echo "${PIN[$1]}"
+    declare -f "build_$1" manifests conda_programs install_go copy_sources
+    [ "$1" != histograms ] || cat "$HERE/../../conformance/prometheus/app/main.go"
+  } | sha256sum | cut -d' ' -f1
+}
 
 build() {
   local name=$1 stamp started work

@@ -30,6 +30,8 @@ export interface AppBackend {
   readonly weight: number;
   /** The names of the Service's ready pods. */
   readonly pods: readonly string[];
+  /** The sticky cookie that this backend sets and is matched by. By default it is the Service's name. */
+  readonly cookie?: string | undefined;
 }
 
 /** The cluster that the app runs on. */
@@ -136,10 +138,12 @@ const pickDestination = ({ scenario, random, pods }: AppState, backends: readonl
 const isStickyCookieActive = (backends: readonly AppBackend[]): boolean =>
   backends.filter(({ weight }) => weight > 0).length > 1;
 
-const selectVisitorBackends = (visitor: Visitor | null, backends: readonly AppBackend[]): readonly AppBackend[] =>
-  visitor?.pinned != null && isStickyCookieActive(backends)
-    ? backends.filter(({ service }) => service === visitor.pinned)
-    : backends;
+const getBackendCookie = ({ cookie, service }: Pick<AppBackend, 'cookie' | 'service'>): string => cookie ?? service;
+
+const selectVisitorBackends = (visitor: Visitor | null, backends: readonly AppBackend[]): readonly AppBackend[] => {
+  const pinned = backends.filter((backend) => getBackendCookie(backend) === visitor?.cookie);
+  return pinned.length > 0 && isStickyCookieActive(backends) ? pinned : backends;
+};
 
 /** Draws the number of requests in one tick from a Poisson distribution. */
 const drawArrivalCount = ({ random }: AppState, rps: number): number => {
@@ -188,7 +192,8 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
   const { scenario, totals } = state;
   const newShare = computeNewVersionShare(state, backends);
   const age = (state.ticks * TICK_MS) / 1000;
-  for (let remaining = drawArrivalCount(state, scenario.rps ?? 50); remaining > 0; remaining -= 1) {
+  const rps = (scenario.rps ?? 50) * (scenario.rpsFactor?.(age) ?? 1);
+  for (let remaining = drawArrivalCount(state, rps); remaining > 0; remaining -= 1) {
     const visitor = state.visitor(now);
     const destination = pickDestination(state, selectVisitorBackends(visitor, backends));
     if (destination === null) continue;
@@ -208,7 +213,7 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
     });
     // The sticky cookie is set by the response, so a request that hangs does not pin its user.
     if (visitor !== null && isStickyCookieActive(backends) && change?.code !== STATUS_HANGS)
-      visitor.pinned = destination.service;
+      visitor.cookie = getBackendCookie(backends.find(({ service }) => service === destination.service) ?? destination);
     pod.served += 1;
     totals.users += 1;
     totals.onNew += Number(pod.isNew);

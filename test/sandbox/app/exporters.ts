@@ -32,10 +32,10 @@ const addCounterSeries = (target: ScrapeTarget, name: string, labels: Labels): C
   return counter;
 };
 
-const incrementCounter = (target: ScrapeTarget, key: string, name: string, labels: Labels): void => {
+const incrementCounter = (target: ScrapeTarget, key: string, name: string, labels: Labels, amount = 1): void => {
   const counter = target.counters.get(key) ?? addCounterSeries(target, name, labels);
   target.counters.set(key, counter);
-  counter.value += 1;
+  counter.value += amount;
 };
 
 interface HistogramFamily {
@@ -73,6 +73,18 @@ const observeHistogram = (
   histogram.sum.value += value;
 };
 
+/** The gRPC equivalents of the scenarios' HTTP statuses, from google/rpc/code.proto. */
+const GRPC_CODES: Labels = {
+  200: 'OK',
+  400: 'InvalidArgument',
+  401: 'Unauthenticated',
+  403: 'PermissionDenied',
+  404: 'NotFound',
+  429: 'ResourceExhausted',
+  500: 'Internal',
+  503: 'Unavailable',
+};
+
 const DURATION_METRIC = 'http_request_duration_seconds';
 const OTEL_DURATION_METRIC = 'http_server_request_duration_seconds';
 
@@ -82,7 +94,7 @@ export const countRequestInPod = (
   pod: { readonly name: string; readonly isNew: boolean; readonly target: ScrapeTarget },
   { route, code, ms }: Response,
 ): void => {
-  if (code <= 0 || (exporter !== 'pods' && exporter !== 'express')) return;
+  if (code <= 0 || !['pods', 'express', 'spring', 'grpc'].includes(exporter)) return;
   const bounds = (pod.isNew && newBuckets) || LATENCY_BUCKETS;
   const podLabels = { namespace: 'shop', pod: pod.name, job: 'pods' };
   const status = String(code);
@@ -94,6 +106,19 @@ export const countRequestInPod = (
       { ...podLabels, status_code: status },
       ms / 1000,
     );
+    return;
+  }
+  if (exporter === 'spring') {
+    const springLabels = { ...podLabels, uri: route, status };
+    incrementCounter(pod.target, `${route} ${code}`, 'http_server_requests_seconds_count', springLabels);
+    incrementCounter(pod.target, `${route} ${code} sum`, 'http_server_requests_seconds_sum', springLabels, ms / 1000);
+    return;
+  }
+  if (exporter === 'grpc') {
+    const method = { ...podLabels, grpc_service: 'shop.v1.Shop', grpc_method: route.slice(1) };
+    const grpcCode = GRPC_CODES[status] ?? 'Unknown';
+    incrementCounter(pod.target, `${route} ${code}`, 'grpc_server_handled_total', { ...method, grpc_code: grpcCode });
+    observeHistogram(pod.target, route, { name: 'grpc_server_handling_seconds', bounds }, method, ms / 1000);
     return;
   }
   const labels = { ...podLabels, handler: route };

@@ -7,13 +7,14 @@ import { isSandboxPodReady } from '../cluster/kubelet.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
 import { type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
 import { createRandomStream } from '../random.ts';
-import type { RunResult } from '../runner/index.ts';
+import type { ActionBundleOptions, RunResult } from '../runner/index.ts';
 import { buildShopObjects } from '../shop.ts';
 import { type App, createApp, type Platform, type PodStatus, TICK_MS } from './app.ts';
 import type { Scenario } from './scenario.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const NEW_IMAGE = 'registry.example/checkout:1.4.2';
+const LAST_RELEASE_ANNOTATION = 'canary-rollout.github.io/last-release';
 /** Stable has served for longer than the history that the action reads. */
 const HISTORY_MS = 16 * 60_000;
 /** A scrape interval that disables the sandbox's own scraping, because the app stores its own scrapes. */
@@ -37,9 +38,11 @@ export interface AppReleaseResult {
   readonly harmed: number;
 }
 
+type RunControls = Pick<ActionBundleOptions, 'onLine' | 'die' | 'cancel'>;
+
 export interface AppSandbox {
   readonly sandbox: Sandbox;
-  release(inputs?: Readonly<Record<string, string>>): Promise<AppReleaseResult>;
+  release(inputs?: Readonly<Record<string, string>>, options?: RunControls): Promise<AppReleaseResult>;
 }
 
 /** Odd seeds are scraped every 15 s, even ones every 30 s. */
@@ -51,9 +54,12 @@ const buildShopWithProbes = ({
   replicas = 3,
   probePath = '/healthz',
   probeSeconds = 10,
-}: Scenario): readonly object[] => {
+  probeCommand,
+}: Scenario): readonly KubeObject[] => {
   const objects = buildShopObjects({ replicas }) as KubeObject[];
-  const probe = { httpGet: { path: probePath, port: 'http' }, periodSeconds: probeSeconds };
+  const handler =
+    probeCommand === undefined ? { httpGet: { path: probePath, port: 'http' } } : { exec: { command: probeCommand } };
+  const probe = { ...handler, periodSeconds: probeSeconds };
   for (const deployment of objects.filter(({ kind }) => kind === 'Deployment'))
     for (const container of viewSpec<{ template: PodTemplate }>(deployment).template.spec.containers)
       Object.assign(container, { readinessProbe: probe, livenessProbe: probe });
@@ -70,7 +76,7 @@ export interface DeployedApp {
   readonly others?: readonly { readonly name: string; readonly route: string }[];
 }
 
-const BACKENDS_WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
+const BACKENDS_WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1, setCookie: undefined }];
 
 const createPlatform = (
   sandbox: Sandbox,
@@ -93,13 +99,14 @@ const createPlatform = (
     pods: () => [...getPodsByUid().values()].filter(({ name }) => isAppPod(name)),
     backends: () =>
       (route === null ? BACKENDS_WITHOUT_ROUTE : (cluster.dataPlane.rules.get(route)?.[0]?.backends ?? [])).map(
-        ({ service, weight }) => ({
+        ({ service, weight, setCookie }) => ({
+          cookie: setCookie,
           service: service.replace('shop/', ''),
           weight,
           pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => getPodsByUid().get(uid)?.name ?? []),
         }),
       ),
-    restart: (pod) => sandbox.restart('shop', pod),
+    restart: (pod) => sandbox.restart('shop', pod, 'OOMKilled'),
     samples: sandbox.prometheus.samples,
     scrapeMs,
   };
@@ -109,12 +116,14 @@ const runQuickStartRelease = async (
   sandbox: Sandbox,
   app: App,
   inputs: Readonly<Record<string, string>>,
+  controls: RunControls = {},
 ): Promise<AppReleaseResult> => {
   const [before, startedAt] = [app.totals(), Date.now()];
   const run = await sandbox.run({
     bundle: join(ROOT, 'dist/index.js'),
     actionFile: join(ROOT, 'action.yml'),
     skipPost: true,
+    ...controls,
     timeoutMs: 3 * 3_600_000,
     inputs: {
       ...{ deployment: 'checkout', namespace: 'shop', route: 'httproute/checkout' },
@@ -177,17 +186,36 @@ export const runWithRealisticApp = <Value>(
   scenario: Scenario,
   seed: number,
   body: (app: AppSandbox) => Promise<Value>,
+  stableAnnotations: Readonly<Record<string, string>> = {},
 ): Promise<Value> => {
-  const deployed = { objects: buildShopWithProbes(scenario), newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
+  const objects = buildShopWithProbes(scenario);
+  for (const { kind, metadata } of objects)
+    if (kind === 'Deployment')
+      Object.assign(metadata, { annotations: { ...metadata.annotations, ...stableAnnotations } });
+  const deployed = { objects, newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
   const image = scenario.logsErrors ? `${NEW_IMAGE}-noisy` : NEW_IMAGE;
   return runWithUserTraffic(scenario, deployed, { seed }, (sandbox, app) =>
     body({
       sandbox,
-      release: (inputs) => runQuickStartRelease(sandbox, app, { image, ...scenario.inputs, ...inputs }),
+      release: (inputs, controls) =>
+        runQuickStartRelease(sandbox, app, { image, ...scenario.inputs, ...inputs }, controls),
     }),
   );
 };
 
-/** Runs one whole release of the scenario. */
-export const runAppScenario = (scenario: Scenario, seed: number): Promise<AppReleaseResult> =>
-  runWithRealisticApp(scenario, seed, (app) => app.release());
+/**
+ * Runs one whole release of the scenario. For a second release, the first runs in a cluster of its own. Only its
+ * `last-release` annotation is carried over.
+ */
+export const runAppScenario = async (scenario: Scenario, seed: number): Promise<AppReleaseResult> => {
+  const { earlierRelease, change: _change, ...service } = scenario;
+  if (earlierRelease === undefined) return runWithRealisticApp(scenario, seed, (app) => app.release());
+  const annotations = await runWithRealisticApp({ ...service, ...earlierRelease }, seed + 1000, async (app) => {
+    await app.release();
+    return app.sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.metadata.annotations ?? {};
+  });
+  const { profile } = JSON.parse(annotations[LAST_RELEASE_ANNOTATION] ?? '{}');
+  return runWithRealisticApp(scenario, seed, (app) => app.release(), {
+    [LAST_RELEASE_ANNOTATION]: JSON.stringify({ profile }),
+  });
+};

@@ -67,9 +67,9 @@ export interface ExtraClient extends Response {
 /**
  * The component that counts the requests. With `pods`, the app counts them with a `handler` label, including probes and
  * scrapes. With `express`, the app counts them without a path label, including probes (express-prom-bundle 8.0.0 with
- * its defaults).
+ * its defaults). `spring` is Spring Boot's default, with `_count` and `_sum` but no buckets. `grpc` is go-grpc-middleware.
  */
-export type Exporter = 'pods' | 'express' | 'traefik' | 'istio' | 'nginx';
+export type Exporter = 'pods' | 'express' | 'spring' | 'grpc' | 'traefik' | 'istio' | 'nginx';
 
 /** Describes an application, its users, and the way its new version behaves. */
 export interface Scenario {
@@ -78,6 +78,8 @@ export interface Scenario {
   readonly expect: 'promoted' | 'rolled-back' | 'limit';
   /** User requests per second. Defaults to 50. */
   readonly rps?: number;
+  /** Returns the multiple of `rps` that arrives, from the seconds since the app started. Defaults to 1. */
+  readonly rpsFactor?: (age: number) => number;
   /** The number of stable pods. Defaults to 3. */
   readonly replicas?: number;
   /** The share of requests that fail with 500 on both versions. Defaults to 0.5%. */
@@ -89,6 +91,8 @@ export interface Scenario {
   /** Whether the app counts readiness probes, liveness probes and scrapes as requests. Defaults to true. */
   readonly countsProbes?: boolean;
   readonly probePath?: string;
+  /** Makes the probes `exec` probes with this command. They request `probePath`, whatever the command shows. */
+  readonly probeCommand?: readonly string[];
   /** The period of the readiness and liveness probes. Defaults to 10. */
   readonly probeSeconds?: number;
   /** True if all pods are scraped at the same moment. Otherwise each pod has its own offset, as in Prometheus. */
@@ -112,5 +116,7 @@ export interface Scenario {
   readonly oomSeconds?: number;
   /** True if the new version logs errors. */
   readonly logsErrors?: boolean;
+  /** Set for a service's second release: how the new version of its first, promoted release behaved. */
+  readonly earlierRelease?: Pick<Scenario, 'change'>;
   readonly inputs?: Readonly<Record<string, string>>;
 }

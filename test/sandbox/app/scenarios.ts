@@ -1,55 +1,28 @@
 // Good and bad releases of the realistic application. The expected outcomes are model-labelled.
 import {
+  buildBadRelease,
+  buildGoodRelease,
+  buildUndecidableRelease,
+  type Change,
+  type Effect,
+  failWith500,
+  injectFault,
+  isCheckoutRequest,
+  matchEveryRequest,
+  matchShareOfRequests,
+  respondWithStatus,
+  simulateColdStart,
+  slowDownBy,
+} from './faults.ts';
+import { MORE_SCENARIOS } from './more-scenarios.ts';
+import {
   DEFAULT_APP_ROUTES,
   type ExtraClient,
-  type Request,
-  type Response,
   type Route,
   type Scenario,
   STATUS_DROPS,
   STATUS_HANGS,
 } from './scenario.ts';
-
-type Change = NonNullable<Scenario['change']>;
-type Condition = (response: Response, request: Request) => boolean;
-type Effect = (response: Response) => Partial<Response>;
-type Settings = Omit<Scenario, 'name' | 'expect'>;
-
-/** Applies `effect` to the new version's requests that meet the condition, and counts them as harmed. */
-const injectFault =
-  (condition: Condition, effect: Effect): Change =>
-  (response, request) =>
-    request.isNew && condition(response, request) ? { ...effect(response), harmed: true } : null;
-const matchEveryRequest: Condition = () => true;
-const matchShareOfRequests =
-  (share: number): Condition =>
-  (_, { random }) =>
-    random() < share;
-const isCheckoutRequest: Condition = ({ route }) => route === '/checkout';
-const respondWithStatus =
-  (code: number): Effect =>
-  () => ({ code, ms: 3 });
-const failWith500: Effect = () => ({ code: 500 });
-const slowDownBy =
-  (factor: number): Effect =>
-  ({ ms }) => ({ ms: ms * factor });
-
-const buildGoodRelease = (name: string, settings: Settings = {}): Scenario => ({
-  name,
-  expect: 'promoted',
-  ...settings,
-});
-const buildUndecidableRelease = (name: string, settings: Settings): Scenario => ({
-  name,
-  expect: 'limit',
-  ...settings,
-});
-const buildBadRelease = (name: string, change: Change, settings: Settings = {}): Scenario => ({
-  name,
-  expect: 'rolled-back',
-  change,
-  ...settings,
-});
 
 const buildSingleRoute = (ms: number): readonly Route[] => [{ name: '/api', share: 1, ms }];
 const ROUTES_WITH_RARE_CHECKOUT = DEFAULT_APP_ROUTES.map((route) =>
@@ -59,11 +32,6 @@ const ROUTES_WITH_ROOT = DEFAULT_APP_ROUTES.map((route) =>
   route.name === '/products' ? { ...route, name: '/' } : route,
 );
 
-/** Makes a new pod four times as slow at first. The extra latency decays to about a third every `seconds`. */
-const simulateColdStart =
-  (seconds: number): Change =>
-  ({ ms }, { isNew, busySeconds }) =>
-    isNew ? { ms: ms * (1 + 3 * Math.exp(-busySeconds / seconds)) } : null;
 const delayFirstRequests: Change = ({ ms }, { isNew, served }) => (isNew && served < 10 ? { ms: ms + 800 } : null);
 const slowDownHarmlessly =
   (factor: number): Change =>
@@ -163,7 +131,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   ),
   buildBadRelease('route-2%-10x-slower', injectFault(isCheckoutRequest, slowDownBy(10))),
   // Faults that do not appear in the request counters, or that appear in those of both versions.
-  buildUndecidableRelease('oom-after-4min', { oomSeconds: 240 }),
+  { name: 'oom-after-4min', expect: 'rolled-back', oomSeconds: 240 },
   buildUndecidableRelease('error-logs-only', { change: injectFault(isCheckoutRequest, () => ({})), logsErrors: true }),
   buildBadRelease('hammers-the-database', simulateSharedOverload(failWith500, 0.5)),
   // Good releases, which should not be rolled back.
@@ -198,6 +166,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('equal-2rps-6-pods-probes-not-counted', { rps: 2, replicas: 6, countsProbes: false }),
   buildGoodRelease('equal-0.2rps', { rps: 0.2 }),
   buildGoodRelease('equal-0.5rps', { rps: 0.5 }),
+  ...MORE_SCENARIOS,
 ];
 
 const SCENARIOS_AT_20_RPS: readonly Scenario[] = [

@@ -16,8 +16,8 @@ export interface Visitor {
   readonly endsAt: number;
   readonly isFailing: boolean;
   readonly slowness: number;
-  /** The Service that the visitor's sticky cookie names. Null until the cookie is set. */
-  pinned: string | null;
+  /** The visitor's sticky cookie. Null until it is set. */
+  cookie: string | null;
 }
 
 const drawStandardNormal = (random: () => number): number =>
@@ -38,7 +38,7 @@ export const createVisitorPicker = (
     endsAt: now - 1000 * seconds * Math.log(1 - random()),
     isFailing: random() < failing,
     slowness: Math.exp(spread * drawStandardNormal(random)),
-    pinned: null,
+    cookie: null,
   });
   const visitors = Array.from({ length: Math.ceil(rps * gapSeconds) }, () =>
     createVisitor(0, Math.exp(drawStandardNormal(random))),

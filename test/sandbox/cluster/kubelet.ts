@@ -133,14 +133,15 @@ interface RunningContainerStatus {
 }
 
 /** Restarts the containers of a running pod, without replacing the pod. */
-export const restartContainers = (context: ClusterContext, pod: KubeObject): void => {
+export const restartContainers = (context: ClusterContext, pod: KubeObject, reason: TerminationReason): void => {
   const now = formatCurrentTimestamp();
+  const exitCode = reason === 'OOMKilled' ? 137 : 1;
   const status = viewStatus<{ containerStatuses: readonly RunningContainerStatus[] }>(pod);
   const containerStatuses = (status.containerStatuses ?? []).map((container) => ({
     ...container,
     restartCount: container.restartCount + 1,
     state: { running: { startedAt: now } },
-    lastState: { terminated: { exitCode: 1, reason: 'Error', ...container.state.running, finishedAt: now } },
+    lastState: { terminated: { exitCode, reason, ...container.state.running, finishedAt: now } },
   }));
   updatePodStatus(context, pod, asJson({ ...status, containerStatuses }));
 };
@@ -153,3 +154,5 @@ export const stopPod = (context: ClusterContext, pod: KubeObject): void => {
     if (livePod) deleteStoredObject(context.store, PODS, livePod, { gracePeriodSeconds: 0 });
   });
 };
+
+export type TerminationReason = 'Error' | 'OOMKilled';

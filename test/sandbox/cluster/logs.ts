@@ -12,6 +12,30 @@ const CRASH_LOG = [
 
 const ERROR_LOG_LINES = [4711, 4712].map((order) => `level=error msg="order ${order}: column discount does not exist"`);
 
+type TimedLine = readonly [at: number, text: string];
+
+const JOB_MS = 50;
+
+/**
+ * Builds the log of a worker that does 20 jobs a second. It fails one job in 500, or one in 20 if its image tag has
+ * `noisy`.
+ */
+const buildWorkerLog = (pod: KubeObject, image: string, query: URLSearchParams): readonly TimedLine[] => {
+  const jobsPerFailure = /:[^:/]*noisy/.test(image) ? 20 : 500;
+  const now = Date.now();
+  const createdAt = Date.parse(pod.metadata.creationTimestamp ?? '');
+  const since = Math.max(createdAt, now - 1_000 * Number(query.get('sinceSeconds') ?? Number.POSITIVE_INFINITY));
+  const lines: TimedLine[] = [];
+  for (let job = Math.ceil(since / JOB_MS); job * JOB_MS <= now; job += 1) {
+    const texts =
+      job % jobsPerFailure === 0
+        ? [`Error: job ${job} failed on postgres://shop:hunter2@db/orders`, '    at run (/app/worker.js:9:11)']
+        : [`job ${job} done`];
+    for (const text of texts) lines.push([job * JOB_MS, text]);
+  }
+  return lines;
+};
+
 const buildContainerLog = (pod: KubeObject, container: string, image: string, previous: boolean): string => {
   const annotations = pod.metadata.annotations ?? {};
   const annotatedLog = annotations[`sandbox/logs-${container}`] ?? annotations['sandbox/logs'];
@@ -26,7 +50,7 @@ const buildContainerLog = (pod: KubeObject, container: string, image: string, pr
 
 /**
  * Returns a container's log. The annotation `sandbox/logs-CONTAINER` or `sandbox/logs` sets it, and otherwise it
- * depends on the image tag.
+ * depends on the image tag. With the annotation `sandbox/logs-jobs`, it is a worker's log that grows over time.
  */
 export const readSandboxPodLog = (pod: KubeObject, query: URLSearchParams): string => {
   const { containers } = viewSpec<PodTemplate['spec']>(pod);
@@ -44,7 +68,16 @@ export const readSandboxPodLog = (pod: KubeObject, query: URLSearchParams): stri
     throw buildBadRequestError(
       `container "${container.name}" in pod "${name}" is waiting to start: trying and failing to pull image`,
     );
-  const lines = buildContainerLog(pod, container.name, container.image, query.get('previous') === 'true').split('\n');
+  const lines =
+    pod.metadata.annotations?.['sandbox/logs-jobs'] === undefined
+      ? buildContainerLog(pod, container.name, container.image, query.get('previous') === 'true')
+          .split('\n')
+          .map((text): TimedLine => [Date.now(), text])
+      : buildWorkerLog(pod, container.image, query);
+  const formatLine = ([at, text]: TimedLine): string =>
+    query.get('timestamps') === 'true'
+      ? `${new Date(at).toISOString().replace('Z', '000000Z')} ${text}\n`
+      : `${text}\n`;
   const tail = query.get('tailLines');
-  return `${(tail === null ? lines : lines.slice(-Number(tail))).join('\n')}\n`;
+  return (tail === null ? lines : lines.slice(-Number(tail))).map(formatLine).join('');
 };

@@ -134,6 +134,37 @@ export const PROMQL_FUNCTIONS: Readonly<Record<string, PromFunction>> = {
     takes: ['scalar', 'vector'],
     call: ([q, buckets]) => toVector(computeHistogramQuantile(asScalarNumber(q), asVectorSamples(buckets))),
   },
+  // The sandbox stores no native histograms, and these functions ignore all other samples.
+  histogram_count: { takes: ['vector'], call: () => toVector([]) },
+  histogram_sum: { takes: ['vector'], call: () => toVector([]) },
+  timestamp: {
+    takes: ['vector'],
+    call: ([samples], now) =>
+      toVector(
+        asVectorSamples(samples).map(({ labels, atMs = now }) => ({
+          labels: withoutMetricName(labels),
+          value: atMs / 1000,
+        })),
+      ),
+  },
+  label_replace: {
+    takes: ['vector', 'string', 'string', 'string', 'string'],
+    call: ([samples, ...rest]) => {
+      const [target = '', replacement = '', source = '', regex = ''] = rest.map((text) =>
+        text.kind === 'string' ? text.value : '',
+      );
+      const pattern = new RegExp(`^(?:${regex})$`, 's');
+      return toVector(
+        asVectorSamples(samples).map(({ labels, value }) => {
+          const text = labels[source] ?? '';
+          if (!pattern.test(text)) return { labels, value };
+          const { [target]: _replaced, ...otherLabels } = labels;
+          const result = text.replace(pattern, replacement);
+          return { labels: result === '' ? otherLabels : { ...otherLabels, [target]: result }, value };
+        }),
+      );
+    },
+  },
   vector: { takes: ['scalar'], call: ([value]) => toVector([{ labels: {}, value: asScalarNumber(value) }]) },
   scalar: {
     takes: ['vector'],

@@ -4,7 +4,7 @@ import { PROMQL_FUNCTIONS } from './functions.ts';
 import type { VectorMatching } from './operators.ts';
 import { aggregateSamples, applyBinaryOperation, isComparisonOperator, isSetOperator } from './operators.ts';
 import type { Matcher, SeriesStore } from './samples.ts';
-import { findLatestValue, listPointsInRange, selectStoredSeries } from './samples.ts';
+import { findLatestPoint, getCachedSeriesKey, listPointsInRange, selectStoredSeries } from './samples.ts';
 import {
   countUnclosedBrackets,
   findChildNode,
@@ -13,7 +13,7 @@ import {
   getCachedSyntaxTree,
   listChildExpressions,
 } from './syntax.ts';
-import type { PromqlValue } from './values.ts';
+import type { PromqlValue, RangeSeries } from './values.ts';
 import { ExecutionError, ParseError, TYPE_NAMES } from './values.ts';
 
 interface Query {
@@ -104,8 +104,8 @@ const evaluateVectorSelector = (query: Query, node: SyntaxNode, atMs: number): P
   if (matchers.every(({ op, value }) => value === '' || (op.startsWith('!') && value !== '')))
     throw new ParseError(node.from + 1, 'vector selector must contain at least one non-empty matcher');
   const samples = selectStoredSeries(query.samples, matchers).flatMap((series) => {
-    const value = findLatestValue(series, atMs);
-    return value === null ? [] : [{ labels: series.labels, value }];
+    const point = findLatestPoint(series, atMs);
+    return point === null ? [] : [{ labels: series.labels, value: point[1], atMs: point[0] }];
   });
   return { kind: 'vector', samples };
 };
@@ -123,9 +123,37 @@ const evaluateMatrixSelector = (query: Query, node: SyntaxNode, toMs: number): P
   return { kind: 'matrix', series };
 };
 
+/** Evaluates an expression at each multiple of the step, like `SubqueryExpr` in Prometheus' promql/engine.go. */
+const evaluateSubquery = (query: Query, node: SyntaxNode): PromqlValue => {
+  const [inner] = listChildExpressions(node);
+  const [range = '', step = ''] = query.text
+    .slice(inner?.to, node.to)
+    .replaceAll(/[[\]\s]/g, '')
+    .split(':');
+  if (inner === undefined || step === '') throw new ExecutionError('the sandbox needs the step of a subquery');
+  const [stepMs, toMs] = [parsePromDurationMs(step), Math.round(query.atMs)];
+  const fromMs = toMs - parsePromDurationMs(range);
+  const seriesByKey = new Map<string, RangeSeries & { readonly points: (readonly [number, number])[] }>();
+  for (let atMs = (Math.floor(fromMs / stepMs) + 1) * stepMs; atMs <= toMs; atMs += stepMs) {
+    const result = evaluateSyntaxNode({ ...query, atMs }, inner);
+    if (result.kind !== 'vector')
+      throw new ParseError(node.from + 1, `subquery is only allowed on instant vector, got ${result.kind} instead`);
+    for (const { labels, value } of result.samples) {
+      const key = getCachedSeriesKey(labels);
+      const series = seriesByKey.get(key) ?? { labels, points: [] as (readonly [number, number])[], fromMs, toMs };
+      if (series.points.at(-1)?.[0] === atMs)
+        throw new ExecutionError('vector cannot contain metrics with the same labelset');
+      series.points.push([atMs, value]);
+      seriesByKey.set(key, series);
+    }
+  }
+  return { kind: 'matrix', series: [...seriesByKey.values()] };
+};
+
 const evaluateOffset = (query: Query, node: SyntaxNode): PromqlValue => {
   const [inner] = listChildExpressions(node);
-  const [duration] = findDescendantNodes(node, 'NumberDurationLiteralInDurationContext');
+  // A range selector has a duration of its own, before the offset's.
+  const duration = findDescendantNodes(node, 'NumberDurationLiteralInDurationContext').at(-1);
   if (inner === undefined) throw new ParseError(node.from + 1, 'offset modifier must be preceded by a selector');
   return evaluateSyntaxNode(
     { ...query, atMs: query.atMs - parsePromDurationMs(duration ? getNodeText(query, duration) : '0') },
@@ -157,6 +185,9 @@ const evaluateFunctionCall = (query: Query, node: SyntaxNode): PromqlValue => {
   });
   const selector = nodes[0]?.name === 'VectorSelector' ? getCachedMatchers(query, nodes[0]) : [];
   const equalityMatchers = selector.filter(({ name: label, op }) => op === '=' && label !== '__name__');
+  // Only a selector, with or without an offset, passes its samples' own times to `timestamp`.
+  if (name === 'timestamp' && !['VectorSelector', 'OffsetExpr'].includes(nodes[0]?.name ?? ''))
+    throw new ExecutionError('the sandbox implements timestamp only for a selector');
   return definition.call(
     args,
     query.atMs,
@@ -236,6 +267,8 @@ const evaluateSyntaxNode = (query: Query, node: SyntaxNode): PromqlValue => {
       return evaluateVectorSelector(query, node, query.atMs);
     case 'MatrixSelector':
       return evaluateMatrixSelector(query, node, query.atMs);
+    case 'SubqueryExpr':
+      return evaluateSubquery(query, node);
     case 'OffsetExpr':
       return evaluateOffset(query, node);
     case 'FunctionCall':

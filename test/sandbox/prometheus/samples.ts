@@ -55,11 +55,11 @@ export const selectStoredSeries = (samples: SeriesStore, matchers: readonly Matc
 const LOOKBACK_MS = 300_000;
 
 /**
- * Returns the newest value of the five minutes up to `atMs`. Returns null if there is none, or if the series is stale.
+ * Returns the newest point of the five minutes up to `atMs`. Returns null if there is none, or if the series is stale.
  */
-export const findLatestValue = ({ points }: StoredSeries, atMs: number): number | null => {
+export const findLatestPoint = ({ points }: StoredSeries, atMs: number): readonly [number, number] | null => {
   const last = points.findLast(([at]) => at <= atMs);
-  return last === undefined || last[0] <= atMs - LOOKBACK_MS ? null : last[1];
+  return last === undefined || last[0] <= atMs - LOOKBACK_MS || last[1] === null ? null : [last[0], last[1]];
 };
 
 /**

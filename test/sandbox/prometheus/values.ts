@@ -3,6 +3,8 @@ import type { Labels } from '../counters.ts';
 export interface VectorSample {
   readonly labels: Labels;
   readonly value: number;
+  /** The time of the stored sample. Only the result of a plain selector has it. */
+  readonly atMs?: number;
 }
 
 export interface RangeSeries {

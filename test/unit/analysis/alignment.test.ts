@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alignCanaryAndStableScrapes } from '../../../src/analysis/alignment.ts';
+import { alignCanaryAndStableScrapes } from '../../../src/analysis/counting/alignment.ts';
 import type { OpenReading } from '../../../src/model/metric.ts';
 
 const buildReading = (pod: string, from: number, requests: number, failures = 0): OpenReading => ({

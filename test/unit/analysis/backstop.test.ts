@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { estimateCostOfFullyBrokenCanary } from '../../../src/analysis/forecast.ts';
+import { estimateCostOfFullyBrokenCanary } from '../../../src/analysis/forecast/forecast.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { compareWithStableBaseline, withoutDuplicateScrapes } from '../../../src/analysis/baseline.ts';
-import { computeEvidenceScore } from '../../../src/analysis/evidence.ts';
+import { compareWithStableBaseline, withoutDuplicateScrapes } from '../../../src/analysis/comparison/baseline.ts';
+import { computeEvidenceScore } from '../../../src/analysis/comparison/evidence.ts';
 import { createSequentialTestState, NO_REQUEST_COUNTS } from '../../../src/analysis/metric-state.ts';
 import type { EvidenceStream, RequestCounts } from '../../../src/model/rollout.ts';
 import type { Sample, Series } from '../../../src/model/sample.ts';

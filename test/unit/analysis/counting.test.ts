@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { recordObservedContainerInstances } from '../../../src/analysis/counting.ts';
+import { recordObservedContainerInstances } from '../../../src/analysis/counting/counting.ts';
 import { createMetricState } from '../../../src/analysis/metric-state.ts';
 import {
   buildPodBucketSample,

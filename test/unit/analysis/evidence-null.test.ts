@@ -8,7 +8,7 @@ import {
   NO_EVIDENCE,
   UPPER_BOUND_MULTIPLES,
   updateEvidence,
-} from '../../../src/analysis/evidence.ts';
+} from '../../../src/analysis/comparison/evidence.ts';
 import type { Evidence } from '../../../src/model/metric.ts';
 
 /**

@@ -12,7 +12,7 @@ import {
   NO_EVIDENCE,
   UPPER_BOUND_MULTIPLES,
   updateEvidence,
-} from '../../../src/analysis/evidence.ts';
+} from '../../../src/analysis/comparison/evidence.ts';
 import type { Evidence } from '../../../src/model/metric.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { BacktestPlan, MetricHistory } from '../../../src/analysis/backtest.ts';
-import { runBacktest } from '../../../src/analysis/backtest.ts';
-import { calibrateMetric } from '../../../src/analysis/calibration.ts';
+import type { BacktestPlan, MetricHistory } from '../../../src/analysis/forecast/backtest.ts';
+import { runBacktest } from '../../../src/analysis/forecast/backtest.ts';
+import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
 import type { Backtest } from '../../../src/model/forecast.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../../../src/analysis/evidence.ts';
+import { computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../../../src/analysis/comparison/evidence.ts';
+import { buildEvidenceSettings } from '../../../src/analysis/comparison/verdict.ts';
 import {
   estimateCostOfFullyBrokenCanary,
   estimateDetectionTimes,
   type ForecastSchedule,
   type TrafficProfile,
-} from '../../../src/analysis/forecast.ts';
-import { buildEvidenceSettings } from '../../../src/analysis/verdict.ts';
+} from '../../../src/analysis/forecast/forecast.ts';
 import type { Detection, RegressionFactor } from '../../../src/model/forecast.ts';
 import { createMulberry32Random } from '../rollout/random.ts';
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { buildPlanForecast } from '../../../src/analysis/forecast.ts';
+import { buildPlanForecast } from '../../../src/analysis/forecast/forecast.ts';
 import type { Forecast, MetricPowerAnalysis } from '../../../src/model/forecast.ts';
 import type { Calibration, Plan } from '../../../src/model/plan.ts';
 import type { Sample } from '../../../src/model/sample.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { listPodCountsPerScrapeInterval } from '../../../src/analysis/history.ts';
+import { listPodCountsPerScrapeInterval } from '../../../src/analysis/service/history.ts';
 import type { BucketSeries, Sample, Series } from '../../../src/model/sample.ts';
 
 type Points = Series['points'];

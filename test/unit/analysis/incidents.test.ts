@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { PodInterval } from '../../../src/analysis/history.ts';
-import { estimateDispersionAndTolerance } from '../../../src/analysis/overdispersion-estimate.ts';
+import type { PodInterval } from '../../../src/analysis/service/history.ts';
+import { estimateDispersionAndTolerance } from '../../../src/analysis/service/overdispersion-estimate.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import { createMulberry32Random } from '../rollout/random.ts';
 import { drawPoissonCount } from '../rollout/stable-history.ts';

@@ -7,7 +7,7 @@ import {
   findCounterDrops,
   resumeRestartedCounters,
   sumIncrements,
-} from '../../../src/analysis/increments.ts';
+} from '../../../src/analysis/counting/increments.ts';
 import type { Series } from '../../../src/model/sample.ts';
 
 const SCRAPE_INTERVAL_MS = 1_000;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { analyseLoadTestRound, INITIAL_LOAD_STATE } from '../../../src/analysis/load.ts';
+import { analyseLoadTestRound, INITIAL_LOAD_STATE } from '../../../src/analysis/comparison/load.ts';
 import { type LoadResult, type LoadState, loadStateSchema, type PlannedRequest } from '../../../src/model/load.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
 import { createRandomStream } from '../../sandbox/random.ts';

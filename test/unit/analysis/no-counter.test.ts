@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { isNonCounterSeries } from '../../../src/analysis/no-counter.ts';
+import { isNonCounterSeries } from '../../../src/analysis/counting/no-counter.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import { createRandomStream } from '../../sandbox/random.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { calibrateMetric } from '../../../src/analysis/calibration.ts';
+import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
 import {
   addReferenceCountsToDispersionEstimate,
   createDispersionState,
   estimateDispersion,
   recordFailureBurstsOfTestedVersion,
-} from '../../../src/analysis/overdispersion.ts';
+} from '../../../src/analysis/service/overdispersion.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
 import { listSimulationCells, SHORT_RUNS_PER_CELL } from '../../bench/judgement/cells.ts';

@@ -4,7 +4,7 @@ import {
   findPodHealthRollbackReason,
   INITIAL_PODS_STATE,
   updatePodHealthEvidence,
-} from '../../../src/analysis/pods.ts';
+} from '../../../src/analysis/pods/pods.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { readPodHealth } from '../../../src/model/pod-health.ts';
 import type { PodsState } from '../../../src/model/pods-state.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { checkMultiWorkerCounters } from '../../../src/analysis/no-counter.ts';
-import { withoutProbeRequests } from '../../../src/analysis/probes.ts';
-import { detectRouteLabels, isProbeRoute } from '../../../src/analysis/routes.ts';
+import { checkMultiWorkerCounters } from '../../../src/analysis/counting/no-counter.ts';
+import { withoutProbeRequests } from '../../../src/analysis/counting/probes.ts';
+import { detectRouteLabels, isProbeRoute } from '../../../src/analysis/counting/routes.ts';
 import { listPodProbes } from '../../../src/kube/objects/pod-probes.ts';
 import type { ScrapeReading } from '../../../src/model/readings.ts';
 import type { Signals } from '../../../src/model/signals.ts';
@@ -40,6 +40,14 @@ describe('subtraction of probe requests without a path label', () => {
         ]),
       ).map(([, failed]) => failed),
     ).toEqual([0, 0, 0, 10]);
+  });
+
+  test('stops subtracting an inferred probe once a pod has gone without it for two periods', () => {
+    const signals = { ...SIGNALS, probes: [{ route: null, everyMs: 10_000, isStartup: false, isInferred: true }] };
+
+    expect(
+      countUserRequests(buildReadings([[1], [0], [0], [1], [2]]), { signals }).map(([requestCount]) => requestCount),
+    ).toEqual([0, 0, 0, 1, 2]);
   });
 
   test('subtracts a smoke test request once', () => {
@@ -97,6 +105,19 @@ test('lists only the probes that send an HTTP request to the pod', () => {
     { container: 'app', path: '/ready', everyMs: 5_000, isStartup: false },
     { container: 'app', path: '/up', everyMs: 10_000, isStartup: true },
   ]);
+});
+
+test.each([
+  ['podcli check http localhost:9898/readyz', '/readyz'],
+  ['/bin/grpc_health_probe -addr=:5000', 'grpc.health.v1.Health/Check'],
+  ['/app/healthcheck.sh', null],
+  ['pg_isready -h localhost', null],
+])('reads the path of the exec probe `%s` as %s', (command, path) => {
+  const containers = [{ name: 'app', readinessProbe: { exec: { command: command.split(' ') } } }];
+
+  expect(listPodProbes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers } })).toMatchObject(
+    [{ path }],
+  );
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { shortenQueryRanges } from '../../../src/analysis/query-range.ts';
+import { shortenQueryRanges } from '../../../src/analysis/thresholds/query-range.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 import type { MeasuredSpec } from '../../../src/model/spec.ts';

@@ -3,7 +3,7 @@ import {
   computeFirstQueryDelay,
   computeMinStepDuration,
   getMinRateWindowMs,
-} from '../../../src/analysis/query-windows.ts';
+} from '../../../src/analysis/thresholds/query-windows.ts';
 import type { Plan } from '../../../src/model/plan.ts';
 import { classifyQueryLookback } from '../../../src/promql/ranges.ts';
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { checkMultiWorkerCounters } from '../../../src/analysis/no-counter.ts';
+import { checkMultiWorkerCounters } from '../../../src/analysis/counting/no-counter.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 
 const SCRAPE_COUNT = 60;

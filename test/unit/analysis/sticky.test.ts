@@ -1,6 +1,6 @@
 // These tests use fixed seeds of test/bench/judgement/app/sticky.ts, the benchmark that measures the rates.
 import { describe, expect, test } from 'vitest';
-import { calibrateMetric } from '../../../src/analysis/calibration.ts';
+import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
 import type { CountedSpec } from '../../../src/model/spec.ts';
 import { runAnalysedRelease } from '../../bench/judgement/app/release.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../sandbox/app/incidents.ts';
@@ -27,8 +27,8 @@ describe('phi with `sticky`', () => {
     expect(calibratePhi(8, true)).toBeGreaterThan(20);
   });
 
-  test('with `sticky`, phi is 2 for independent failures, and is assumed to be 5 without history', () => {
-    expect([calibratePhi(1, true), calibrateMetric(ERRORS, null, 1, null, true).phi]).toEqual([2, 5]);
+  test('with `sticky`, phi is 1 for independent failures, and is assumed to be 5 without history', () => {
+    expect([calibratePhi(1, true), calibrateMetric(ERRORS, null, 1, null, true).phi]).toEqual([1, 5]);
   });
 });
 
@@ -46,7 +46,6 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
   const fewClients = { sessions: { gapSeconds: 1, seconds: 1_200, failing: 0.01, spread: 0.3 }, errorRate: 0.002 };
 
   test.each<[string, Partial<Scenario>, number, object]>([
-    ['a share that lags behind the weight', { rps: 50, exporter: 'traefik' }, 5, { cause: 'unanswered' }],
     ['a canary that is idle for a minute', { rps: 5, exporter: 'istio' }, 15, { cause: 'no-users' }],
     [
       'one busy client on the canary',
@@ -57,6 +56,13 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
   ])('`sticky` prevents a false rollback for %s', async (_, scenario, seed, reasonWithoutSticky) => {
     expect((await runRelease(scenario, seed, false)).reason).toMatchObject(reasonWithoutSticky);
     expect((await runRelease(scenario, seed, true)).reason).toBeNull();
+  });
+
+  test('with `sticky`, splits the clients again if none of them has reached the canary', async () => {
+    const threeClientsForEver = { rps: 3, sessions: { gapSeconds: 1, seconds: 1e9 } };
+    const outcomes = await Promise.all([1, 2, 3].map((seed) => runRelease(threeClientsForEver, seed, true)));
+
+    expect(outcomes.map(({ reason }) => reason)).toEqual([null, null, null]);
   });
 
   test('with `sticky`, rolls back a failing canary at its first weight', async () => {
@@ -76,10 +82,10 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
     expect(outcome.reason).toMatchObject({ code: 'metric-failed' });
   });
 
-  test('with `sticky`, holds the first weight while the canary hangs, and rolls back after `no-data-timeout`', async () => {
+  test('with `sticky`, rolls back a canary that hangs at the last step, after `no-data-timeout`', async () => {
     const outcome = await runRelease({ rps: 20, change: failNewVersionWith(STATUS_HANGS) }, 1, true);
 
-    expect(outcome).toMatchObject({ weight: 5, reason: { code: 'metric-no-data', cause: 'no-users' } });
+    expect(outcome).toMatchObject({ weight: 80, reason: { code: 'metric-no-data', cause: 'no-users' } });
     expect(outcome.seconds).toBeGreaterThanOrEqual(300);
   });
 });

@@ -3,7 +3,7 @@ import {
   analyseThresholdMetric,
   checkValueAgainstThresholds,
   type MeasurementCounts,
-} from '../../../src/analysis/threshold.ts';
+} from '../../../src/analysis/thresholds/threshold.ts';
 import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 
 describe('a measurement checked against thresholds', () => {

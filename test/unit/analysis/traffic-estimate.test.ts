@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { checkTrafficIsSufficient } from '../../../src/analysis/traffic-estimate.ts';
+import { checkTrafficIsSufficient } from '../../../src/analysis/service/traffic-estimate.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 import { stringWithFragments } from '../providers/findings.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { NO_EVIDENCE, updateEvidence } from '../../../src/analysis/evidence.ts';
-import { analyseMetrics, buildEvidenceSettings } from '../../../src/analysis/verdict.ts';
+import { NO_EVIDENCE, updateEvidence } from '../../../src/analysis/comparison/evidence.ts';
+import { analyseMetrics, buildEvidenceSettings } from '../../../src/analysis/comparison/verdict.ts';
 import type { Evidence } from '../../../src/model/metric.ts';
 import type { RequestCounts } from '../../../src/model/rollout.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';

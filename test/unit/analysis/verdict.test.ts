@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { AnalysisContext } from '../../../src/analysis/verdict.ts';
-import { formatEvidenceScore, getMetricCalibration } from '../../../src/analysis/verdict.ts';
+import type { AnalysisContext } from '../../../src/analysis/comparison/verdict.ts';
+import { formatEvidenceScore, getMetricCalibration } from '../../../src/analysis/comparison/verdict.ts';
 import type { MetricVerdict } from '../../../src/model/rollout.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 import {
@@ -356,13 +356,13 @@ describe('analysis of a latency metric', () => {
   ];
   const getScoreOfBound = (index: number): number => {
     const stream = buildStreams(60, 5)?.[index];
-    return (
-      analyseSingleMetric({ spec: LATENCY_HISTOGRAM_METRIC, streams: stream === undefined ? [] : [stream] }).odds ?? 0
-    );
+    // With a `bound`, the mean latency has no weight, so this is the score of the stream alone.
+    const spec = { ...LATENCY_HISTOGRAM_METRIC, bound: stream?.bound ?? null };
+    return analyseSingleMetric({ spec, streams: stream === undefined ? [] : [stream] }).odds ?? 0;
   };
 
-  test('scores a latency metric as the mean over its bounds', () => {
-    const mean = (getScoreOfBound(0) + getScoreOfBound(1) + getScoreOfBound(2)) / 3;
+  test('scores a latency metric as the mean over its bounds, and gives the mean latency a fifth', () => {
+    const mean = 0.2 + (0.8 * (getScoreOfBound(0) + getScoreOfBound(1) + getScoreOfBound(2))) / 3;
 
     expect(
       analyseSingleMetric({ spec: LATENCY_HISTOGRAM_METRIC, streams: buildStreams(60, 5) ?? [] }).odds,

@@ -108,6 +108,20 @@ describe('init', () => {
   );
 
   test(
+    'init selects `preset: logs` for a Deployment without a Service, and its Role can read logs',
+    withLaptopAndCluster({ objects: buildShopObjects().slice(0, 1), namespace: 'default' }, async (laptop, shop) => {
+      await shop.ready('shop', 'checkout');
+      const repository = openRepository(laptop);
+
+      const { code, stderr } = await repository.cli('init --pod-logs off');
+
+      expect(code, stderr).toBe(0);
+      expect(parse(repository.read(CONFIG_PATH))).toMatchObject({ route: 'replicas', metrics: [{ preset: 'logs' }] });
+      expect(repository.read(RBAC_PATH)).toContain('pods/log');
+    }),
+  );
+
+  test(
     'init replaces credentials with secret references, and the `plan` command that it prints works',
     withLaptopAndCluster({ rps: 100 }, async (laptop, shop) => {
       const requests = servePodApp(shop);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { checkValueAgainstThresholds } from '../../../src/analysis/threshold.ts';
+import { checkValueAgainstThresholds } from '../../../src/analysis/thresholds/threshold.ts';
 import type { BoundQuery } from '../../../src/model/sample.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../providers/pods.ts';

@@ -65,7 +65,7 @@ describe('readMetricHistory', () => {
   test('reads history in chunks, newest first, and joins them into one sample per query', async () => {
     const requestedRanges: (readonly [number, number])[] = [];
     const history: History = async (queries, from, to) => {
-      requestedRanges.push([(from - FROM) / MINUTE, (to - FROM) / MINUTE]);
+      if (queries.includes(COUNTED_QUERY)) requestedRanges.push([(from - FROM) / MINUTE, (to - FROM) / MINUTE]);
       return queries.map(({ kind }) =>
         kind === 'counted' ? buildCounterSample(from, to) : buildBucketSample(from, to),
       );
@@ -106,9 +106,9 @@ describe('readMetricHistory', () => {
   });
 
   test("stops reading a query's history at the first empty chunk, to avoid a gap", async () => {
-    const metricsPerChunk: string[][] = [];
+    const queriedMetrics: string[] = [];
     const history: History = async (queries, from, to) => {
-      metricsPerChunk.push(queries.map(({ metric }) => metric));
+      queriedMetrics.push(...queries.map(({ metric }) => metric));
       return queries.map(({ kind }): Sample => {
         if (kind !== 'counted') return buildBucketSample(from, to);
         return to === TO ? buildCounterSample(from, to) : NO_DATA_SAMPLE;
@@ -122,7 +122,7 @@ describe('readMetricHistory', () => {
       NEVER_ABORTED,
     );
 
-    expect(metricsPerChunk).toEqual([['errors', 'latency'], ['errors', 'latency'], ['latency']]);
+    expect(queriedMetrics.toSorted()).toEqual(['errors', 'errors', 'latency', 'latency', 'latency']);
     expect(listRequestTimestamps(errors)).toHaveLength(30);
   });
 
@@ -173,6 +173,23 @@ describe('readMetricHistory', () => {
     );
 
     expect(listRequestTimestamps(sample)).toHaveLength(30);
+  });
+
+  test("keeps a counter's history if a histogram's history times out", async () => {
+    const history: History = (queries, from, to) =>
+      queries.includes(LATENCY_QUERY) ? new Promise(() => undefined) : Promise.resolve([buildCounterSample(from, to)]);
+    const queries = [LATENCY_QUERY, COUNTED_QUERY];
+    const [latency, errors] = await readMetricHistory(
+      createHistoryProvider(history),
+      queries,
+      FROM,
+      TO,
+      NEVER_ABORTED,
+      30,
+    );
+
+    expect(latency).toMatchObject({ kind: 'error', metric: 'latency' });
+    expect(listRequestTimestamps(errors)).toHaveLength(90);
   });
 
   test('returns a timeout error if the provider never responds', async () => {

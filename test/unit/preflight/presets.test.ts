@@ -75,6 +75,37 @@ describe('resolving a preset', () => {
   });
 
   test.each([
+    ['http', 'http_request_duration_seconds'],
+    ['auto', 'http_server_request_duration_seconds'],
+  ])('reads errors and latency of `preset: %s` from the native histogram %s', async (preset, name) => {
+    const present = new RegExp(`^(histogram_count\\()?${name}\\{`);
+    const { metrics, findings } = await resolveOnePreset(buildPresetSpec({ preset }), buildRoutedTarget(), present);
+
+    expect(findings.filter(({ rule }) => rule !== 'preset-auto-selected')).toEqual([]);
+    expect(metrics).toMatchObject([
+      {
+        requests: stringWithFragments(`histogram_count(${name}{`),
+        failures: stringWithFragments(`histogram_count(${name}{`, '=~"5.."})'),
+      },
+      { form: 'native', histogram: stringWithFragments(`${name}{`) },
+    ]);
+  });
+
+  test('reports missing data if the provider rejects `histogram_count`', async () => {
+    const rejection = createFinding('query-rejected', 'metric "users"', 'unknown function');
+    const probe: MetricProbe = async (metric) =>
+      getMetricSelector(metric).startsWith('histogram_count') ? problem(rejection) : ok(false);
+    const { findings } = await resolvePresets(
+      [buildPresetSpec({ preset: 'http' })],
+      PRESETS,
+      buildRoutedTarget(),
+      probe,
+    );
+
+    expect(findings).toMatchObject([{ rule: 'preset-no-data' }]);
+  });
+
+  test.each([
     ['traefik', TRAEFIK_SELECTOR, 0.25],
     ['istio', /^istio_/, 250],
   ])("converts `bound` to the histogram's unit for the %s preset", async (preset, present, bound) => {
@@ -124,7 +155,7 @@ describe('resolving a preset', () => {
 
     expect(resolved.metrics.map(({ name }) => name)).toEqual(['users']);
     expect(formatFindings(resolved)).toEqual(
-      stringWithFragments('warning preset-no-latency', '`traefik_service_request_duration_seconds_bucket`'),
+      stringWithFragments('warning preset-no-latency', '`traefik_service_request_duration_seconds`'),
     );
   });
 
@@ -136,6 +167,24 @@ describe('resolving a preset', () => {
     );
 
     expect(formatFindings(resolved)).toEqual(stringWithFragments('error preset-no-latency', '`bound`'));
+  });
+
+  test("reads Spring Boot's `_count` and `_sum` as latency if there are no buckets", async () => {
+    const spec = buildPresetSpec({ preset: 'http' });
+    const resolved = await resolveOnePreset(spec, buildRoutedTarget(), /^http_server_requests_seconds_count/);
+
+    expect(resolved.findings).toEqual([]);
+    expect(resolved.metrics).toMatchObject([
+      { kind: 'counted' },
+      { kind: 'latency', form: 'summary', unit: 's', histogram: expect.stringMatching(/_seconds_count\{/) },
+    ]);
+  });
+
+  test('rejects `bound` if the latency metric has only `_count` and `_sum`', async () => {
+    const spec = buildPresetSpec({ preset: 'http', bound: 0.5 });
+    const resolved = await resolveOnePreset(spec, buildRoutedTarget(), /^http_server_requests_seconds_count/);
+
+    expect(formatFindings(resolved)).toEqual(stringWithFragments('error preset-no-latency', 'Remove `bound`'));
   });
 
   test("tries a preset's label variants in order, and uses the first that has data", async () => {

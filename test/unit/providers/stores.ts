@@ -48,6 +48,7 @@ const formatQueryResponse = (value: PromqlValue): string =>
 
 export interface InMemoryPrometheus {
   readonly source: MetricsProvider;
+  /** The queries so far, except for the count of series that precedes each read of a selector. */
   readonly asked: string[];
 }
 
@@ -65,7 +66,7 @@ export const createInMemoryPrometheus = (
     http: {
       get: async (url) => {
         const query = new URL(url).searchParams.get('query') ?? '';
-        queries.push(query);
+        if (!query.startsWith('count by (k8s_pod_name')) queries.push(query);
         const intercepted = intercept?.(query) ?? null;
         if (intercepted !== null) return intercepted;
         return {

@@ -4,7 +4,7 @@ import {
   type PollCounts,
   recordObservedContainerInstances,
   sumScrapedRequestsAndFailures,
-} from '../../../src/analysis/counting.ts';
+} from '../../../src/analysis/counting/counting.ts';
 import { createMetricState } from '../../../src/analysis/metric-state.ts';
 import type { MetricState, VersionStatus } from '../../../src/model/rollout.ts';
 import type { BucketSeries, Sample, Series } from '../../../src/model/sample.ts';

@@ -1,4 +1,4 @@
-import type { PodInterval } from '../../../src/analysis/history.ts';
+import type { PodInterval } from '../../../src/analysis/service/history.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';

@@ -1,4 +1,4 @@
-import { NO_EVIDENCE, updateEvidence } from '../../../src/analysis/evidence.ts';
+import { NO_EVIDENCE, updateEvidence } from '../../../src/analysis/comparison/evidence.ts';
 import {
   type AnalysisContext,
   analyseMetrics,
@@ -6,7 +6,7 @@ import {
   type EvidenceSpec,
   getMetricCalibration,
   type MetricInput,
-} from '../../../src/analysis/verdict.ts';
+} from '../../../src/analysis/comparison/verdict.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/model/rollout.ts';
 import type { LatencySpec } from '../../../src/model/spec.ts';

@@ -111,6 +111,22 @@ describe('sticky sessions on an HTTPRoute', () => {
     );
   });
 
+  test("replaces only stable's cookie in a new round, and can still read, roll back and restore the route", () => {
+    const { at, spec, current, back, restore } = startOnHttpRoute([{ backendRefs: [stable] }]);
+    const snapshot = at(buildStickyTraffic(500), { ...buildStickyTraffic(2_000), stickyRound: 1 });
+
+    expect(spec(snapshot)['rules']).toMatchObject([
+      {
+        backendRefs: [{ filters: [buildSetCookieFilter('stable-r1')] }, { filters: [buildSetCookieFilter('canary')] }],
+      },
+      buildCookieRule('canary', 'checkout-canary'),
+      buildCookieRule('stable-r1', 'checkout'),
+    ]);
+    expect(current(snapshot)).toMatchObject({ value: { canary: 2_000, sticky: true } });
+    expect(current(back(snapshot))).toMatchObject({ value: { canary: 0 } });
+    expect(spec(restore(snapshot))).toEqual(spec(at()));
+  });
+
   test('sets no sticky cookie at weight 0, which would keep all users on stable', () => {
     const { at, spec } = startOnHttpRoute([{ backendRefs: [stable] }]);
 

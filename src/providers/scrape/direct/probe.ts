@@ -19,6 +19,8 @@ import { findMetricsEndpointCandidates } from './candidates.ts';
 import type { CounterSample } from './series-pairing.ts';
 import { isCounterSample } from './series-pairing.ts';
 
+const AGGREGATED_REASON = 'they have so many series that Prometheus sums them';
+
 export interface DirectScrapeOptions {
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy' | 'can'>;
   readonly clock: Pick<Clock, 'now'>;
@@ -74,6 +76,8 @@ export const chooseDirectScrapeMetrics = async (
       "it needs `get` on `pods/proxy`, which allows any GET on any port of the namespace's pods",
     );
   const stored = await provider.sample(queries, clock.now(), clock.now(), signal);
+  if (stored.length > 0 && stored.every(({ isAggregated }) => isAggregated))
+    return declineDirectScrape(AGGREGATED_REASON);
   const reasons: string[] = [];
   for (const candidate of endpoints) {
     const choice = await probeMetricsEndpoint(candidate, queries, stored, options, signal);
@@ -100,6 +104,7 @@ const probeMetricsEndpoint = async (
       const scrapedSample = scrapedSamples[index];
       if (scrapedSample?.kind === 'error' && scrapedSample.code === 'metrics-unreachable')
         return 'they do not return metrics';
+      if (storedSample?.isAggregated) return AGGREGATED_REASON;
       if (
         !isCounterSample(storedSample) ||
         !isCounterSample(scrapedSample) ||

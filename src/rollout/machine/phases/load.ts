@@ -1,7 +1,7 @@
 // Implements the `load` input in the state machine: when requests are generated, how long a step waits for them, and
 // when the canary has failed.
-import { analyseLoadTestRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/load.ts';
-import { formatFailureRates } from '../../../analysis/verdict-text.ts';
+import { analyseLoadTestRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/comparison/load.ts';
+import { formatFailureRates } from '../../../analysis/comparison/verdict-text.ts';
 import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound } from '../../../model/load.ts';
 import type { Plan, PlannedStep } from '../../../model/plan.ts';
 import type { Reason } from '../../../model/reason.ts';

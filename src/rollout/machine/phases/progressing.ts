@@ -14,6 +14,7 @@ import {
 import { endCohortStage } from './cohort.ts';
 import { getCanaryReplicasForAllTraffic, isStableUpdatedInPlace } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
+import { recheckStage } from './recheck.ts';
 import { smokeStage } from './smoke.ts';
 import {
   buildDesiredTraffic,
@@ -154,4 +155,5 @@ export const progressingStages: readonly StageDefinition[] = [
     waitingFor: describeStepWait,
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),
+  recheckStage,
 ];

@@ -1,13 +1,13 @@
-import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/providers/planned-buckets.ts';
-import { computeMinStepDuration } from '../../../analysis/query-windows.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/counting/planned-buckets.ts';
+import { computeMinStepDuration } from '../../../analysis/thresholds/query-windows.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
-import { isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';
+import { isCanaryAnalysedAtFullLoad, isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';
 import type { Traffic } from '../../../model/traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import { describeDrainWait } from '../drain.ts';
+import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';
-import { describeMissingStableRequests, describeProviderDataWait, listReasonsStepMustWait } from '../step-gate.ts';
 import { getApplicationStageTimeoutMs, helmHandoverStages } from './application.ts';
 import { cleanupStages } from './cleaning.ts';
 import { failoverStages } from './failover.ts';
@@ -17,6 +17,7 @@ import {
   isCanaryDownAndStableUp,
   isStableDeployedByUser,
 } from './in-place.ts';
+import { recheckStage } from './recheck.ts';
 import {
   buildDesiredTraffic,
   defineStage,
@@ -69,46 +70,19 @@ const describeStableRolloutWait = (rollout: Rollout): string | null => {
   return observation.progress.kind === 'pending' ? observation.progress.waitingFor : null;
 };
 
-/**
- * Describes a metric that has no data about the updated stable. Returns null if every metric that can fail the rollout
- * has data.
- */
-export const describeMissingStableData = (rollout: Rollout): string | null =>
-  listReasonsStepMustWait(rollout).find(
-    ({ kind, metric }) => kind === 'no-data' || lacksQueryMeasurement(rollout, metric),
-  )?.why ??
-  describeProviderDataWait(rollout) ??
-  describeMissingStableRequests(rollout);
-
-const lacksQueryMeasurement = ({ plan, metrics }: Rollout, name: string): boolean =>
-  plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
-  metrics.some((metric) => metric.name === name && metric.measurements === 0);
-
-/**
- * Extra time in the analysis of the updated stable, so that a metric query sent at the last moment can still get its
- * response.
- */
-const FINAL_QUERY_GRACE_MS: Ms = 15_000;
-
-/**
- * Describes the wait for the analysis of the updated stable, or returns null once it is over. A metrics provider needs
- * some time to discover new pods. The wait is limited, so that a provider without data cannot block a promotion for
- * ever.
- */
+/** Describes the wait for the analysis of the updated stable, or returns null once it is over. */
 const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null => {
   // When a promotion is undone, the reverted stable is not analysed, because its old version served all traffic before
   // the rollout.
   if (rollout.undoes) return null;
-  const { noDataMs, minWindowMs } = rollout.plan.timings;
-  // A metrics provider that scrapes only every few minutes may have its first value later than `no-data-timeout`. The
-  // time limit for waiting is therefore never shorter than the provider needs.
-  const minWaitMs = computeMinStepDuration(rollout.plan, 'return') + 2 * getMaxMetricsBucketWaitPerStep(rollout.plan);
-  const maxWaitMs = Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
-  const waitedMs = now - (rollout.stage.verifiedAt ?? now);
-  // The updated stable is analysed for at least `returnMs`. After that, the stage keeps waiting only while a metric has
-  // no value.
-  if (waitedMs < rollout.plan.timings.returnMs) return 'the analysis of the updated stable';
-  return waitedMs < maxWaitMs && !isCanaryDownAndStableUp(rollout) ? describeMissingStableData(rollout) : null;
+  const hasWaitedMinimum = now - (rollout.stage.verifiedAt ?? now) >= rollout.plan.timings.returnMs;
+  return hasWaitedMinimum && isCanaryDownAndStableUp(rollout) ? null : describeWaitForMetricsAtWeight(rollout, now);
+};
+
+/** The updated stable is analysed with all traffic for as long as the canary drains, which costs no extra time. */
+const describeAnalysisDuringDrainWait = (rollout: Rollout, now: Ms): string | null => {
+  const isAnalysed = !rollout.undoes && rollout.plan.metrics.some(({ kind }) => kind !== 'measured');
+  return describeStableAnalysisWait(rollout, now) ?? (isAnalysed ? describeDrainWait(rollout, now) : null);
 };
 
 const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
@@ -126,7 +100,7 @@ const wasTrafficReturnedForHelm = ({ plan, traffic }: Rollout): boolean =>
   isRouteOwnedByHelm(plan) && traffic.wanted.canary === 0;
 
 /**
- * The stages of a promotion: the canary takes all traffic, stable is updated, and the traffic returns. From `commit` on
+ * The stages of a promotion: the canary is analysed with all traffic, stable is updated, and the traffic returns. From `commit` on
  * there is no automatic rollback. A failure then halts the rollout, and the healthy version keeps serving. With
  * `promote-at: last-step`, the canary keeps its last weight, and stable serves the rest during its rolling update.
  */
@@ -153,6 +127,12 @@ export const promotingStages: readonly StageDefinition[] = [
     waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
+  defineStage('full-load', 'metric-no-data', {
+    applies: ({ plan }) => isCanaryAnalysedAtFullLoad(plan),
+    waitingFor: describeWaitForMetricsAtWeight,
+    deadlineMs: () => Number.POSITIVE_INFINITY,
+  }),
+  recheckStage,
   defineStage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
   ...helmHandoverStages,
   defineStage('update-stable', 'promote-failed', {
@@ -218,8 +198,8 @@ export const promotingStages: readonly StageDefinition[] = [
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) =>
       describeWeightVerificationWait(rollout, now) ??
-      (shouldReturnTrafficInSteps(rollout) ? describeStableAnalysisWait(rollout, now) : null),
-    deadlineMs: getTrafficReturnTimeoutMs,
+      (shouldReturnTrafficInSteps(rollout) ? describeAnalysisDuringDrainWait(rollout, now) : null),
+    deadlineMs: (plan) => getTrafficReturnTimeoutMs(plan) + plan.timings.drainMs,
     onFailure: 'halt',
   }),
   defineStage('drain', 'promote-failed', {

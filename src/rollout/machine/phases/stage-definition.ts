@@ -6,6 +6,7 @@ import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { buildTrafficSplitFromWeight, isSameTraffic, type Traffic } from '../../../model/traffic.ts';
 import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
+import { getStickyRound } from '../sticky-round.ts';
 
 /** Defines one stage of a rollout: its write, its end condition and the effect of its failure. */
 export interface StageDefinition {
@@ -71,6 +72,11 @@ const needsStickyCookie = ({ plan, committedAt, undoes }: Rollout, canaryWeight:
   canaryWeight < ALL_TRAFFIC &&
   (committedAt === null || undoes || plan.promoteAt === 'last-step');
 
+const buildStickiness = (rollout: Rollout): Pick<Traffic, 'sticky' | 'stickyRound'> => {
+  const stickyRound = getStickyRound(rollout);
+  return stickyRound === 0 ? { sticky: true } : { sticky: true, stickyRound };
+};
+
 /**
  * Builds the traffic split for a canary weight, with the sticky cookie and the route rule for `preview` or `match`
  * where they apply. That rule is dropped when the promotion is undone. The rule for `match` applies only during the
@@ -85,7 +91,7 @@ export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints,
       undoes || (routesUsersByHeaderOrCookie(plan.target) && plan.steps[step]?.match !== true)
         ? null
         : (plan.target.preview?.cohort ?? null),
-    ...(needsStickyCookie(rollout, canaryWeight) && { sticky: true }),
+    ...(needsStickyCookie(rollout, canaryWeight) && buildStickiness(rollout)),
   };
 };
 
@@ -104,11 +110,12 @@ export const describeRouterStatusWait = (rollout: Rollout): string | null => {
 };
 
 /**
- * Counts the canary pods that a rollback with `route: replicas` still waits for. A pod that has left the Service's
+ * Counts the canary pods that a rollback or recheck with `route: replicas` still waits for. A pod that has left the Service's
  * endpoints keeps serving its open connections until it exits.
  */
 export const countLingeringCanaryPods = (rollout: Rollout): number =>
-  hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isTrafficSplitByRouter(rollout)
+  (hasStageFlag(rollout.stage, 'rollsBackTraffic') || hasStageFlag(rollout.stage, 'isRecheck')) &&
+  !isTrafficSplitByRouter(rollout)
     ? (findFreshObservation(rollout)?.canaryPods ?? 0)
     : 0;
 

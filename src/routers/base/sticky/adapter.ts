@@ -16,7 +16,12 @@ export interface StickyRoute {
   readonly cookie: StickyCookie;
   /** The value that `StickyAdapter.recordOriginal` returned before the first write. */
   readonly original: Json;
+  /** The round that `write` sets. A cookie for stable from another round must not pin its client. */
+  readonly round?: number | undefined;
 }
+
+/** Returns the text that makes a cookie's name or value specific to the route's round. */
+export const getStickyRoundSuffix = ({ round }: StickyRoute): string => (round === undefined ? '' : `-r${round}`);
 
 /** Describes how one router pins a client to stable or the canary with a cookie. Its functions are pure. */
 export interface StickyAdapter {

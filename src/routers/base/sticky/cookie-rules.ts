@@ -16,7 +16,13 @@ import type { Json } from '../../../util/units.ts';
 import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
 import { cloneJsonWithChanges } from '../weighted/entries.ts';
 import { hasStableBackend, listBackendsByRole, pairStableAndCanaryBackends } from '../weighted/rules.ts';
-import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute, type StickyVersion } from './adapter.ts';
+import {
+  buildStickyUnsupportedFinding,
+  getStickyRoundSuffix,
+  type StickyAdapter,
+  type StickyRoute,
+  type StickyVersion,
+} from './adapter.ts';
 
 /** A rule in the user's route that has stable as a backend. */
 export interface SourceRule {
@@ -62,11 +68,24 @@ export interface CookieRuleFormat {
 
 const VERSIONS: readonly StickyVersion[] = ['canary', 'stable'];
 
-const buildVersionCookiePattern = ({ cookie }: StickyRoute, version: StickyVersion, shouldPin: boolean): string =>
-  buildCookieHeaderRegex({ kind: 'cookie', name: cookie.name, value: shouldPin ? version : `${version}-released` });
+/** The canary's value is the same in every round, so that its clients stay, and the rollback patch stays valid. */
+const getCookieValue = (route: StickyRoute, version: StickyVersion): string =>
+  version === 'stable' ? `${version}${getStickyRoundSuffix(route)}` : version;
 
-const formatSetCookieHeader = ({ cookie }: StickyRoute, version: StickyVersion): string =>
-  `${cookie.name}=${version}; Path=/; Max-Age=${cookie.maxAge}; HttpOnly`;
+const buildVersionCookiePattern = (route: StickyRoute, version: StickyVersion, shouldPin: boolean): string => {
+  const value = shouldPin ? getCookieValue(route, version) : `${version}-released`;
+  return buildCookieHeaderRegex({ kind: 'cookie', name: route.cookie.name, value });
+};
+
+const formatSetCookieHeader = (route: StickyRoute, version: StickyVersion): string =>
+  `${route.cookie.name}=${getCookieValue(route, version)}; Path=/; Max-Age=${route.cookie.maxAge}; HttpOnly`;
+
+/** Returns the route with the round that one of its cookie rules matches. */
+const withRoundOfCookieRule = (route: StickyRoute, rule: UnknownRecord | undefined): StickyRoute => {
+  const [, suffix] = JSON.stringify(rule ?? null).split(`${route.cookie.name}=stable-r`);
+  const round = Number.parseInt(suffix ?? '', 10);
+  return { ...route, round: Number.isNaN(round) ? undefined : round };
+};
 
 const jsonContainsText = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
 
@@ -86,7 +105,8 @@ const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly
     const matches = fields[format.matches];
     for (const version of VERSIONS) {
       if (!jsonContainsText(matches, `${route.cookie.name}=${version}`)) continue;
-      const pins = jsonContainsText(matches, buildVersionCookiePattern(route, version, true));
+      const pattern = buildVersionCookiePattern(withRoundOfCookieRule(route, fields), version, true);
+      const pins = jsonContainsText(matches, pattern);
       cookieRules.push({ index, fields, version, pins });
     }
   }
@@ -250,9 +270,11 @@ const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute
 
 const hasStickySessionsOnAllRules = (format: CookieRuleFormat, route: StickyRoute): boolean => {
   const splits = listRulesWithStableAndCanary(format, route);
+  const cookieRules = listCookieRules(format, route);
+  const current = withRoundOfCookieRule(route, cookieRules.find(({ version }) => version === 'stable')?.fields);
   const isVersionPinned = (version: StickyVersion): boolean =>
-    listCookieRules(format, route).filter((copy) => copy.pins && copy.version === version).length === splits.length &&
-    splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(route, version)));
+    cookieRules.filter((copy) => copy.pins && copy.version === version).length === splits.length &&
+    splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(current, version)));
   return splits.length > 0 && VERSIONS.every(isVersionPinned);
 };
 

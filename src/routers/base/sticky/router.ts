@@ -30,7 +30,7 @@ const listStickyRoutes = (cache: ObjectCache, target: Target, original?: Json): 
   }));
 };
 
-const withoutStickiness = ({ sticky: _sticky, ...traffic }: Traffic): Traffic => traffic;
+const withoutStickiness = ({ sticky: _sticky, stickyRound: _round, ...traffic }: Traffic): Traffic => traffic;
 
 /**
  * Reads whether clients are pinned to a version. Fails if a cookie overrides the weights for only one version, or on
@@ -132,7 +132,7 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
       const routes = listStickyRoutes(cache, target, original);
       return ok(
         mergeStickyOperationsIntoWeightPatches(weightRequests.value, routes, guard, (route) =>
-          adapter.write(route, desiredTraffic.sticky === true),
+          adapter.write({ ...route, round: desiredTraffic.stickyRound }, desiredTraffic.sticky === true),
         ),
       );
     },

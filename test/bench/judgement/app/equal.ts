@@ -2,6 +2,8 @@
 import { availableParallelism } from 'node:os';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { markdownTable } from 'markdown-table';
+import { buildRetryingProxyScenario } from '../../../sandbox/app/incidents.ts';
+import { halveEveryTenMinutes, simulateLongPolls } from '../../../sandbox/app/more-scenarios.ts';
 import type { Exporter, Scenario } from '../../../sandbox/app/scenario.ts';
 import { STICKY_BOT } from '../../../sandbox/app/scenarios.ts';
 import { runAnalysedRelease } from './release.ts';
@@ -19,6 +21,13 @@ const TRAFFIC_PATTERNS: Readonly<Record<string, (seed: number) => Partial<Scenar
   'a sticky bot': buildStickyBotScenario,
   '30 % bypass the route': () => ({ bypass: 0.3 }),
   'bot and bypass': (seed) => ({ ...buildStickyBotScenario(seed), bypass: 0.3 }),
+  'a proxy that retries twice': () => {
+    const { exporter: _exporter, rps: _rps, ...retries } = buildRetryingProxyScenario(2);
+    return retries;
+  },
+  '30 % long polls': () => ({ change: simulateLongPolls(0.3) }),
+  'falling traffic, and bypass': () => ({ rpsFactor: halveEveryTenMinutes, bypass: 0.3 }),
+  'traffic in waves': () => ({ rpsFactor: (age) => 1 + 0.5 * Math.sin(age / 30) }),
 };
 
 interface ReleaseTask {

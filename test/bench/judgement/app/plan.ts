@@ -11,9 +11,8 @@ import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts'
 import type { Workload } from '../../../../src/ports/workload.ts';
 import { validateMetrics } from '../../../../src/preflight/validate-metrics.ts';
 import { PRESETS } from '../../../../src/providers/presets/index.ts';
+import { createProviderFromQueryRunner } from '../../../../src/providers/prometheus/index.ts';
 import type { RunQuery } from '../../../../src/providers/prometheus/response.ts';
-import { fetchQueryHistory, samplePrometheusQuery } from '../../../../src/providers/prometheus/sample.ts';
-import { checkPrometheusQueries } from '../../../../src/providers/prometheus/validate.ts';
 import { buildRolloutPlan } from '../../../../src/rollout/machine/make-plan.ts';
 import { ok } from '../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../src/workloads/deployment/index.ts';
@@ -88,13 +87,7 @@ export const createInProcessMetricsProvider = (samples: SeriesStore, now: () => 
       series: vector.map(({ labels, value: sampleValue }) => ({ labels, points: [[at, sampleValue]] })),
     });
   };
-  return {
-    check: (queries, signal) => checkPrometheusQueries(runQuery, queries, signal),
-    sample: (queries, from, to, signal) =>
-      Promise.all(queries.map((query) => samplePrometheusQuery(runQuery, query, from, to, signal))),
-    readHistory: async (queries, from, to, signal) =>
-      (await Promise.all(queries.map((query) => fetchQueryHistory(runQuery, query, from, to, signal)))).flat(),
-  };
+  return createProviderFromQueryRunner(runQuery);
 };
 
 export const buildBenchPlan = async (scenario: Scenario, source: MetricsProvider, now: number): Promise<Plan> => {

@@ -2,11 +2,13 @@
 // is fast enough for the thousands of releases needed to measure a false positive rate. `bench:releases` runs whole
 // releases.
 
-import { getMetricCalibration } from '../../../../src/analysis/verdict.ts';
+import { getMetricCalibration } from '../../../../src/analysis/comparison/verdict.ts';
 import type { Reason } from '../../../../src/model/reason.ts';
 import type { Observation, Rollout } from '../../../../src/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
+import { describeWaitForMetricsAtWeight } from '../../../../src/rollout/machine/first-scrape.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
+import { findDoubtToRecheck, finishRecheck, startRecheck } from '../../../../src/rollout/machine/recheck.ts';
 import { enterStageByName } from '../../../../src/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import {
@@ -16,7 +18,9 @@ import {
   listReasonsStepMustWait,
 } from '../../../../src/rollout/machine/step-gate.ts';
 import { updateStepRecord } from '../../../../src/rollout/machine/steps.ts';
+import { getStickyRound } from '../../../../src/rollout/machine/sticky-round.ts';
 import { bindMetricQueries } from '../../../../src/rollout/reconciler/sampling.ts';
+import { ALL_TRAFFIC } from '../../../../src/util/units.ts';
 import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
 import { getScrapeIntervalMs } from '../../../sandbox/app/release.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
@@ -37,7 +41,7 @@ const POLL_MS = 5_000;
 const SCALE_AHEAD_MS = 30_000;
 
 export interface AnalysedReleaseResult {
-  /** The reason for the rollback, or null if the last step passed. */
+  /** The reason for the rollback, or null if the canary also passed at full load. */
   readonly reason: Reason | null;
   /** The canary's weight when the release ended, in percent. */
   readonly weight: number;
@@ -45,12 +49,14 @@ export interface AnalysedReleaseResult {
   readonly harmed: number;
   /** The burst size that pre-flight estimated for the error rate. */
   readonly phi: number;
+  readonly rechecks: number;
+  readonly profile: Rollout['profile'];
 }
 
 const createSimulatedCluster = (scenario: Scenario, seed: number) => {
   const { replicas = 3, startSeconds = 10 } = scenario;
   const samples: SeriesStore = new Map();
-  const state = { now: START_TIME, weight: 0, readyAt: [] as number[] };
+  const state = { now: START_TIME, weight: 0, stickyRound: 0, readyAt: [] as number[] };
   const stable = Array.from({ length: replicas }, (_, index) => ({
     name: `checkout-old-${index}`,
     isNew: false,
@@ -65,7 +71,12 @@ const createSimulatedCluster = (scenario: Scenario, seed: number) => {
   const listReadyPodNames = (pods: readonly PodStatus[]): readonly string[] =>
     pods.flatMap((pod) => (pod.isReady ? pod.name : []));
   const backends = () => [
-    { service: 'checkout', weight: 10_000 - state.weight, pods: listReadyPodNames(stable) },
+    {
+      service: 'checkout',
+      weight: 10_000 - state.weight,
+      pods: listReadyPodNames(stable),
+      cookie: `stable-${state.stickyRound}`,
+    },
     { service: 'checkout-canary', weight: state.weight, pods: listReadyPodNames(listCanaryPods()) },
   ];
   const platform = {
@@ -107,13 +118,15 @@ const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observa
 
 const enterBakeStage = (rollout: Rollout, step: number, now: number): Rollout => {
   const traffic = { ...rollout.traffic, firstAt: rollout.traffic.firstAt ?? now };
-  const withPassedStep = updateStepRecord(rollout, now, 'passed');
   return enterStageByName(
-    enterStageByName({ ...withPassedStep, phase: 'progressing', step, traffic }, 'shift', now),
+    enterStageByName({ ...rollout, phase: 'progressing', step, traffic }, 'shift', now),
     'bake',
     now,
   );
 };
+
+const enterFullLoadStage = (rollout: Rollout, now: number): Rollout =>
+  enterStageByName(enterStageByName({ ...rollout, phase: 'promoting' }, 'all-traffic', now), 'full-load', now);
 
 /** Samples the metrics once, and advances the step's clock as src/rollout/machine/decide.ts does. */
 const pollMetricsOnce = async (
@@ -142,32 +155,84 @@ const pollMetricsOnce = async (
   return updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now);
 };
 
+/** Runs a recheck at weight 0. Returns the rollout as it is rolling back, or with its step started again. */
+const runRecheck = async (
+  rollout: Rollout,
+  scenario: Scenario,
+  cluster: SimulatedCluster,
+  intervalMs: number,
+): Promise<Rollout> => {
+  const { state } = cluster;
+  state.weight = 0;
+  let current: Rollout = { ...rollout, stage: { ...rollout.stage, verifiedAt: state.now } };
+  while (current.stage.name === 'recheck') {
+    cluster.pass(POLL_MS);
+    current = finishRecheck(await pollMetricsOnce(current, scenario, cluster, intervalMs), state.now);
+  }
+  const rechecks = (current.rechecks ?? []).map((recheck) => ({
+    ...recheck,
+    restoredAt: recheck.restoredAt ?? state.now,
+  }));
+  return { ...current, rechecks };
+};
+
+/** Analyses one step, or the full load after the last one. Returns the rollout with its `reason` set if it failed. */
+const analyseWeight = async (
+  before: Rollout,
+  scenario: Scenario,
+  cluster: SimulatedCluster,
+  index: number,
+): Promise<Rollout> => {
+  const { state } = cluster;
+  const { plan } = before;
+  const step = plan.steps[index];
+  const intervalMs = step?.intervalMs ?? 0;
+  const pods = step?.canaryReplicas ?? plan.stableReplicas;
+  cluster.scale(pods);
+  while (cluster.readyPods() < pods) cluster.pass(TICK_MS);
+  state.weight = step?.weight ?? ALL_TRAFFIC;
+  if (plan.target.sticky !== undefined) state.stickyRound = getStickyRound(before);
+  let rollout = step === undefined ? enterFullLoadStage(before, state.now) : enterBakeStage(before, index, state.now);
+  const isWaiting = (): boolean =>
+    step === undefined
+      ? describeWaitForMetricsAtWeight(rollout, state.now) !== null || hasSuspectMetric(rollout)
+      : rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0;
+  while (isWaiting()) {
+    cluster.pass(POLL_MS);
+    rollout = await pollMetricsOnce(rollout, scenario, cluster, intervalMs);
+    const reason = findMetricFailure(rollout, state.now);
+    if (reason !== null) {
+      const doubt = findDoubtToRecheck(rollout, reason);
+      if (doubt === null) return { ...rollout, reason };
+      rollout = await runRecheck(startRecheck(rollout, doubt, reason, state.now), scenario, cluster, intervalMs);
+      return rollout.reason === null ? analyseWeight(rollout, scenario, cluster, index) : rollout;
+    }
+    if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))
+      cluster.scale(plan.steps[index + 1]?.canaryReplicas ?? plan.stableReplicas);
+  }
+  return updateStepRecord(rollout, state.now, 'passed');
+};
+
 export const runAnalysedRelease = async (scenario: Scenario, seed: number): Promise<AnalysedReleaseResult> => {
+  const { earlierRelease, change: _change, ...service } = scenario;
+  const earlier = earlierRelease && (await runAnalysedRelease({ ...service, ...earlierRelease }, seed + 1000));
   const cluster = createSimulatedCluster(scenario, seed);
   const { state } = cluster;
   cluster.pass(HISTORY_MS + (seed % 60) * TICK_MS);
   const plan = await buildBenchPlan(scenario, cluster.source, state.now);
-  let rollout = createInitialRollout(plan, state.now);
-  const buildResult = (reason: Reason | null): AnalysedReleaseResult => ({
-    reason,
-    weight: state.weight / 100,
+  let rollout = createInitialRollout({ ...plan, ...(earlier?.profile && { profile: earlier.profile }) }, state.now);
+  let index = -1;
+  while (index < plan.steps.length && rollout.reason === null) {
+    index += 1;
+    rollout = await analyseWeight(rollout, scenario, cluster, index);
+  }
+  return {
+    reason: rollout.reason,
+    weight: (plan.steps[index]?.weight ?? ALL_TRAFFIC) / 100,
     seconds: (state.now - (rollout.traffic.firstAt ?? 0)) / 1000,
     harmed: cluster.app.totals().harmed,
     phi: getMetricCalibration(plan.judgement, plan.metrics.find(({ kind }) => kind === 'counted')?.name ?? '').phi,
-  });
-  for (const [step, { weight, intervalMs, canaryReplicas }] of plan.steps.entries()) {
-    cluster.scale(canaryReplicas);
-    while (cluster.readyPods() < canaryReplicas) cluster.pass(TICK_MS);
-    state.weight = weight;
-    rollout = enterBakeStage(rollout, step, state.now);
-    while (rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0) {
-      cluster.pass(POLL_MS);
-      rollout = await pollMetricsOnce(rollout, scenario, cluster, intervalMs);
-      const reason = findMetricFailure(rollout, state.now);
-      if (reason !== null) return buildResult(reason);
-      if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))
-        cluster.scale(plan.steps[step + 1]?.canaryReplicas ?? plan.stableReplicas);
-    }
-  }
-  return buildResult(null);
+    rechecks: rollout.rechecks?.length ?? 0,
+    profile: rollout.profile,
+  };
 };

@@ -7,6 +7,10 @@ export interface PodBehaviour {
   readonly errorRate: number;
   /** True if a failing response is cut off in its body, instead of having status 500. */
   readonly cutsOff: boolean;
+  /** True if every HTTP request gets a 404. */
+  readonly findsNothing: boolean;
+  /** True if no HTTP request gets a response. The pod stays ready, and its counters never include these requests. */
+  readonly hangs: boolean;
   readonly latencyMs: number;
   /** The latency of 2% of requests, which makes it the p99. */
   readonly latencyP99Ms: number;
@@ -39,6 +43,8 @@ export const parsePodBehaviour = (annotations: Readonly<Record<string, string>>,
     // The image tag's error rate is added to the app's baseline error rate.
     errorRate: Number(annotations['farm/error-rate'] ?? 0) + (parseTagNumber(tag, 'bad', 50) ?? 0) / 100,
     cutsOff: tag.includes('cutoff'),
+    findsNothing: tag.includes('notfound'),
+    hangs: tag.includes('hang'),
     latencyMs,
     latencyP99Ms: Number(annotations['farm/latency-p99-ms'] ?? latencyMs),
     drainMs: drain === undefined ? null : parseDurationMs(drain),

@@ -18,8 +18,10 @@ const sendTruncatedResponse = (response: http.ServerResponse): void => {
 
 const respondToHttpRequest = (connection: HttpConnection, response: http.ServerResponse): void => {
   const { pod } = connection;
+  if (pod.behaviour.hangs) return;
   const { fails, ms } = drawRequestOutcome(pod);
-  const code = fails ? 500 : 200;
+  let code = fails ? 500 : 200;
+  if (pod.behaviour.findsNothing) code = 404;
   const send = (): void => {
     response.writeHead(code, {
       'content-type': 'application/json',

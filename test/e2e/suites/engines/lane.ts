@@ -1,6 +1,6 @@
 import { createArgoContender } from '../../../bench/rivals/argo.ts';
 import { applyObjectsServerSide, CONTENDER_APP_NAME, CONTENDER_RPS } from '../../../bench/rivals/contender.ts';
-import { flaggerContender } from '../../../bench/rivals/flagger.ts';
+import { createFlaggerContender } from '../../../bench/rivals/flagger.ts';
 import { type ActionInputs, formatLogTail, type RunningAction, startAction } from '../../harness/action.ts';
 import { getNumberAtPath, getStringAtPath } from '../../harness/json.ts';
 import { apiPaths } from '../../harness/kube.ts';
@@ -30,7 +30,7 @@ export const FLAGGER_SETUP: ControllerSetup = {
   title: 'Flagger',
   controller: 'flagger',
   install: async (context, namespace) => {
-    await flaggerContender.install(context, namespace);
+    await createFlaggerContender().install(context, namespace);
     const object = `/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${CONTENDER_APP_NAME}`;
     const metrics = [{ name: 'request-success-rate', interval: '20s', thresholdRange: { min: 70 } }];
     await context.kube.merge(object, { spec: { analysis: { stepWeights: [20, 50], threshold: 2, metrics } } });

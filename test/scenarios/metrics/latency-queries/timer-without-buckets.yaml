@@ -15,5 +15,5 @@ relabel:
   - { source_labels: [__name__], regex: ".*_bucket", action: drop }
 users: httproute/web
 ends: rejected metric-not-found
-rules: [query-no-data, preset-auto-selected, preset-no-latency]
+rules: [query-no-data, preset-auto-selected]
 shows: [http_server_requests_seconds_bucket]

@@ -22,4 +22,4 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: rolled-back metric-failed
-rules: [preset-auto-selected, preset-no-latency]
+rules: [preset-auto-selected]

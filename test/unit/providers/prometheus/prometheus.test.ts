@@ -90,6 +90,10 @@ describe('counter queries to Prometheus', () => {
     expect(queries().sort((a, b) => String(b.query).localeCompare(String(a.query)))).toEqual([
       { query: 'r{a="b"}[310250ms]', time: '1000000010.750' },
       { query: 'f[310250ms]', time: '1000000010.750' },
+      {
+        query: 'count by (k8s_pod_name, kubernetes_pod_name, exported_pod, pod_name, pod, instance) (r{a="b"})',
+        time: '1000000010.750',
+      },
     ]);
   });
 

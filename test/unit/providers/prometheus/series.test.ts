@@ -4,6 +4,9 @@ import type { BoundQuery } from '../../../../src/model/sample.ts';
 import { createPrometheusProvider } from '../../../../src/providers/prometheus/index.ts';
 import { formatMatrixResponse, formatVectorResponse } from './server.ts';
 
+const SIZE_QUERY =
+  'count by (k8s_pod_name, kubernetes_pod_name, exported_pod, pod_name, pod, instance) (d_bucket{le="+Inf", a="b"})';
+
 const { signal } = new AbortController();
 const commonQueryFields = {
   arm: 'stable',
@@ -151,6 +154,7 @@ describe('histogram buckets', () => {
     await source.sample([latencyQuery], 5_000, 10_000, signal);
 
     expect(asked).toEqual([
+      { query: SIZE_QUERY, time: 10 },
       { query: 'd_bucket{a="b"}[65000ms]', time: 10 },
       { query: 'd_sum{a="b"}[65000ms]', time: 10 },
     ]);
@@ -172,6 +176,7 @@ describe('Prometheus history', () => {
     await source.readHistory([latencyQuery], 0, 25 * MINUTE, signal);
 
     expect(asked).toEqual([
+      { query: SIZE_QUERY, time: 25 * 60 },
       { query: 'd_bucket{a="b"}[600000ms]', time: 25 * 60 },
       { query: 'd_bucket{a="b"}[600000ms]', time: 15 * 60 },
       { query: 'd_bucket{a="b"}[300000ms]', time: 5 * 60 },
@@ -228,14 +233,14 @@ describe('Prometheus history', () => {
     const samples = await source.readHistory([latencyQuery], 0, 600 * MINUTE, signal);
 
     expect(samples).toHaveLength(1);
-    expect(asked).toHaveLength(2);
+    expect(asked.filter(({ query }) => query !== SIZE_QUERY)).toHaveLength(2);
   });
 
-  test('sends no query for an empty history range', async () => {
+  test('reads no points for an empty history range', async () => {
     const { source, asked } = createProviderWithResponder(() => formatMatrixResponse());
 
     expect(await source.readHistory([latencyQuery], 10, 10, signal)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
-    expect(asked).toEqual([]);
+    expect(asked).toEqual([{ query: SIZE_QUERY, time: 0.01 }]);
   });
 });
 

@@ -85,7 +85,10 @@ export const createScriptedPrometheusHandler =
       return;
     }
     const time = Number(url.searchParams.get('time') ?? '1772359200');
-    const answer = buildScriptedPrometheusResponse(script(url.searchParams.get('query') ?? ''), time, secret);
+    const query = url.searchParams.get('query') ?? '';
+    // The count of a metric's series must not use up a response of a script that answers in turn.
+    const scripted = query.startsWith('count by (k8s_pod_name') ? ({ kind: 'empty' } as const) : script(query);
+    const answer = buildScriptedPrometheusResponse(scripted, time, secret);
     if (answer !== null) response.writeHead(answer.status, answer.headers).end(answer.body);
   };
 

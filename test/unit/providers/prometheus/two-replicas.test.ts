@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { type Cursors, extractCounterIncrements, findCounterDrops } from '../../../../src/analysis/increments.ts';
+import {
+  type Cursors,
+  extractCounterIncrements,
+  findCounterDrops,
+} from '../../../../src/analysis/counting/increments.ts';
 import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
 import type { BoundQuery, Series } from '../../../../src/model/sample.ts';
 import { createPrometheusProvider } from '../../../../src/providers/prometheus/index.ts';

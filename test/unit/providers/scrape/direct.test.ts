@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { countScrapesPerPod } from '../../../../src/analysis/direct-scrape.ts';
+import { countScrapesPerPod } from '../../../../src/analysis/counting/direct-scrape.ts';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { Series } from '../../../../src/model/sample.ts';
 import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts';
@@ -10,9 +10,11 @@ import { chooseDirectScrapeMetrics } from '../../../../src/providers/scrape/dire
 import type { CounterSample } from '../../../../src/providers/scrape/direct/series-pairing.ts';
 import {
   buildPodCounterQuery,
+  buildPodLatencyQuery,
   buildScrapedPod,
   createPodScrapeFixture,
   formatRequestsTotal,
+  SCRAPE_START_TIME,
   scrapeSignal,
 } from '../pods.ts';
 
@@ -146,6 +148,74 @@ describe('comparing a direct scrape with Prometheus', () => {
       (await chooseDirectScrapeMetrics(prometheus, [buildPodCounterQuery()], fixture, scrapeSignal)).metrics,
     ).toEqual(metrics);
     expect(fixture.asked.filter((request) => request.startsWith('direct'))).toEqual([]);
+  });
+
+  const createReadyPodFixture = (page: string) => {
+    const status = { podIP: '10.1.2.3', conditions: [{ type: 'Ready', status: 'True' }] };
+    const fixture = createPodScrapeFixture([{ ...buildScrapedPod('s-1'), status }]);
+    fixture.pages.set('s-1', page);
+    return fixture;
+  };
+  const createPrometheusWithSample = (sample: CounterSample): MetricsProvider => ({
+    sample: async () => [sample],
+    readHistory: async () => [sample],
+    check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),
+  });
+
+  test('scrapes no pod if Prometheus sums the series', async () => {
+    const fixture = createReadyPodFixture(formatRequestsTotal(100));
+    const prometheus = createPrometheusWithSample({
+      ...buildCounterSample(buildSeries(JOB_LABEL)),
+      isAggregated: true,
+    });
+    const choice = await chooseDirectScrapeMetrics(prometheus, [buildPodCounterQuery()], fixture, scrapeSignal);
+
+    expect(choice).toMatchObject({ metrics: [], scraper: null });
+    expect(fixture.asked.filter((request) => request.startsWith('proxy'))).toEqual([]);
+  });
+
+  test.each([
+    ['summary', 'timer_seconds_count'],
+    ['native', 'timer_seconds'],
+  ] as const)("extends Prometheus's %s with the pod's `_sum` and `_count`", async (form, name) => {
+    const fixture = createReadyPodFixture('timer_seconds_count{code="200"} 104\ntimer_seconds_sum{code="200"} 26.5\n');
+    const query = buildPodLatencyQuery({ form, histogram: `${name}{pod=~"s-.*"}` });
+    const stored: CounterSample = {
+      metric: query.metric,
+      arm: 'stable',
+      kind: 'buckets',
+      buckets: [{ ...buildSeries(JOB_LABEL), bound: Infinity }],
+      sums: [buildSeries(JOB_LABEL, { 0: 25 })],
+    };
+    const { scraper } = await chooseDirectScrapeMetrics(
+      createPrometheusWithSample(stored),
+      [query],
+      fixture,
+      scrapeSignal,
+    );
+    const [scraped] = (await scraper?.sample([query], 0, 0, scrapeSignal)) ?? [];
+
+    expect(createSampleMerger()(stored, scraped, 0)).toMatchObject({
+      buckets: [
+        {
+          id: stored.buckets[0]?.id,
+          bound: Infinity,
+          points: [
+            [0, 100],
+            [SCRAPE_START_TIME, 104],
+          ],
+        },
+      ],
+      sums: [
+        {
+          id: stored.buckets[0]?.id,
+          points: [
+            [0, 25],
+            [SCRAPE_START_TIME, 26.5],
+          ],
+        },
+      ],
+    });
   });
 });
 

@@ -55,6 +55,29 @@ describe('scraped counters', () => {
     });
   });
 
+  test('reads a timer without buckets as one `+Inf` bucket and a sum', async () => {
+    const { source } = createScraperWithResponses({
+      's-1': '# TYPE timer_seconds summary\ntimer_seconds_count{code="200"} 8\ntimer_seconds_sum{code="200"} 2.5\n',
+    });
+    const query = buildPodLatencyQuery({ form: 'summary', histogram: 'timer_seconds_count{pod=~"s-.*"}' });
+    const id = formatSeriesId({ ...TARGET_LABELS, code: '200' });
+
+    expect((await source.check([query], scrapeSignal)).findings).toEqual([]);
+    expect(await source.sample([query], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal)).toMatchObject([
+      {
+        buckets: [{ id, bound: Infinity, points: [[SCRAPE_START_TIME, 8]] }],
+        sums: [{ id, points: [[SCRAPE_START_TIME, 2.5]] }],
+      },
+    ]);
+  });
+
+  test('does not accept a `_count` series without `_sum` as a timer', async () => {
+    const { source } = createScraperWithResponses({ 's-1': 'timer_seconds_count{code="200"} 8\n' });
+    const query = buildPodLatencyQuery({ form: 'summary', histogram: 'timer_seconds_count{pod=~"s-.*"}' });
+
+    expect((await source.check([query], scrapeSignal)).findings).toMatchObject([{ rule: 'query-no-data' }]);
+  });
+
   test("scrapes each version's counters from its own pods", async () => {
     const world = createPodScrapeFixture([buildScrapedPod('s-1'), buildScrapedPod('c-1', { app: 'canary' })]);
     world.pages.set('s-1', formatRequestsTotal(1)).set('c-1', formatRequestsTotal(2));

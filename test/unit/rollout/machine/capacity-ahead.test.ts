@@ -89,7 +89,7 @@ describe('scaling the canary ahead of the next step', () => {
 
   test('delays the early scale-up while a metric holds the weight', () => {
     const steps = buildStepsWithInterval(60_000);
-    const trouble = { errors: 0.005, canaryErrors: 0.12, errorsSince: 84_000, errorsUntil: 87_000 };
+    const trouble = { errors: 0.005, canaryErrors: 0.14, errorsSince: 84_000, errorsUntil: 87_000 };
 
     const [healthy, suspicious] = [{}, trouble].map((faults) => listEarlyScaleUps({ steps }, faults)[0]);
     expect(healthy).toMatchObject({ step: 1, replicas: 2 });

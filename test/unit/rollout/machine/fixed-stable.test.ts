@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_EVIDENCE } from '../../../../src/analysis/evidence.ts';
+import { NO_EVIDENCE } from '../../../../src/analysis/comparison/evidence.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
 import { buildThreeStepPlan } from '../plan.ts';

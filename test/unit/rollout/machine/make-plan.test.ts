@@ -8,7 +8,7 @@ import {
   type PlanInputs,
 } from '../../../../src/rollout/machine/make-plan.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
-import { buildThreeStepPlan, COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC, POD_SPLIT_CAPABILITIES } from '../plan.ts';
 
 const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
   buildTestSpec({
@@ -78,17 +78,6 @@ describe('a plan that splits traffic by requests', () => {
     ]);
   });
 
-  test('analyses the updated stable for two scrapes with counters, and for one with only thresholds', () => {
-    const every15s = buildPlanInputs({ scrapeIntervalMs: 15_000 });
-
-    const [counted, both, measured] = [
-      [COUNTED_ERROR_METRIC],
-      [COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC],
-      [P99_THRESHOLD_METRIC],
-    ].map((metrics) => buildPlanOrThrow(buildSpecWithWeights([500], { metrics }), every15s).timings.returnMs);
-    expect([counted, both, measured]).toEqual([30_000, 30_000, 15_000]);
-  });
-
   test('derives the plan’s timings from the inputs and the scrape interval', () => {
     const { timings } = buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs());
 
@@ -104,7 +93,7 @@ describe('a plan that splits traffic by requests', () => {
       counterMs: 15_000,
       sampleMs: 15_000,
       minWindowMs: 60_000,
-      returnMs: 30_000,
+      returnMs: 5_000,
     });
   });
 
@@ -139,7 +128,7 @@ describe('a plan that splits traffic by requests', () => {
   test('estimates the minimum duration of the rollout', () => {
     const plan = buildPlanOrThrow(buildSpecWithWeights([500, 1_000]), buildPlanInputs());
 
-    expect(estimateMinRolloutDuration(plan)).toBe(120_000 + 2_000 + 60_000);
+    expect(estimateMinRolloutDuration(plan)).toBe(120_000 + 2_000 + 3 * 15_000);
   });
 });
 

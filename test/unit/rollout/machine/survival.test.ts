@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Target } from '../../../../src/model/plan.ts';
 import type { Effect, Observation, Rollout, VersionStatus } from '../../../../src/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
-import { describeMissingStableData } from '../../../../src/rollout/machine/phases/promoting.ts';
+import { describeMissingData } from '../../../../src/rollout/machine/first-scrape.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';
 import { AUTOSCALED_TARGET, buildThreeStepPlan, EXISTING_CANARY_PAIR } from '../plan.ts';
 import { runSimulatedRollout } from '../walk.ts';
@@ -414,6 +414,6 @@ test('does not give the updated stable more traffic until the metrics show its r
     })),
   });
 
-  expect(describeMissingStableData(counting(0))).toMatch(/^errors\b.*\bstable\b/);
-  expect(describeMissingStableData(counting(40))).toBeNull();
+  expect(describeMissingData(counting(0))).toMatch(/^errors\b.*\bstable\b/);
+  expect(describeMissingData(counting(40))).toBeNull();
 });

@@ -9,10 +9,10 @@ import { buildSplitRoutePlan } from '../../rollout/reconciler/adapters.ts';
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const MINUTE = 60_000;
 /**
- * The shortest rollout takes three steps of 30 s, 2 s to settle, two traffic returns of 5 s, and 2 min for pods to
- * become ready.
+ * The shortest rollout takes three steps of 30 s, 2 s to settle, 5 s at full load, two traffic returns of 5 s, and 2
+ * min for pods to become ready.
  */
-const SHORTEST_ROLLOUT_MS = 90_000 + 2_000 + 10_000 + 120_000;
+const SHORTEST_ROLLOUT_MS = 90_000 + 2_000 + 15_000 + 120_000;
 
 const checkWithTimeLeft = (remainingMs: number) =>
   checkClusterCredentialsExpiry(NOW + remainingMs, NOW, buildSplitRoutePlan()).map(({ rule, severity, message }) => [
@@ -24,7 +24,7 @@ const checkWithTimeLeft = (remainingMs: number) =>
 describe('expiry of the cluster credentials', () => {
   test('rejects credentials that expire before the shortest rollout ends, and shows both durations', () => {
     expect(checkWithTimeLeft(3 * MINUTE)).toEqual([
-      ['kubeconfig-expiry', 'error', stringContainingInOrder('3m', '3m42s')],
+      ['kubeconfig-expiry', 'error', stringContainingInOrder('3m', '3m47s')],
     ]);
   });
 

@@ -1,0 +1,35 @@
+/**
+ * Measures how poorly a Poisson mean explains a count. The result is the log-likelihood ratio of the best-fitting mean
+ * to the given one.
+ */
+export const computePoissonLogLikelihoodRatio = (count: number, mean: number): number =>
+  (count > 0 ? count * Math.log(count / mean) : 0) - (count - mean);
+
+/** Returns the Poisson log-likelihood ratio if the count is above the mean, and 0 otherwise. */
+export const scorePoissonExcess = (count: number, mean: number): number =>
+  count > mean ? computePoissonLogLikelihoodRatio(count, mean) : 0;
+
+/** Returns the Poisson log-likelihood ratio if the count is below the mean, and 0 otherwise. */
+export const scorePoissonShortfall = (count: number, mean: number): number =>
+  count < mean ? computePoissonLogLikelihoodRatio(count, mean) : 0;
+
+/** A number of events, and the requests or the time in which they were counted. */
+export interface EventRate {
+  readonly events: number;
+  readonly exposure: number;
+}
+
+/**
+ * Returns the log-likelihood ratio that the first rate is more than `tolerance` times the second, or 0 if it is not.
+ * Both rates are estimates, so the test compares how their events are split.
+ */
+export const scoreHigherRate = (subject: EventRate, reference: EventRate, tolerance: number): number => {
+  if (subject.exposure <= 0 || reference.exposure <= 0) return 0;
+  const events = subject.events + reference.events;
+  const expected = (events * tolerance * subject.exposure) / (tolerance * subject.exposure + reference.exposure);
+  if (subject.events <= expected) return 0;
+  return (
+    computePoissonLogLikelihoodRatio(subject.events, expected) +
+    computePoissonLogLikelihoodRatio(reference.events, events - expected)
+  );
+};

@@ -1,0 +1,593 @@
+import {
+  FAILED_KEY,
+  LATENCY_SUM_KEY,
+  REQUESTS_KEY,
+  type ScrapeReading,
+  sumCountsOverHttpRoutes,
+  toRouteCountKey,
+  toSlowRequestCountKey,
+} from '../../model/readings.ts';
+import type { MetricState, RequestCounts, Rollout, SuspectedCounterReset, VersionStatus } from '../../model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
+import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
+import { isPresetCheckEnabled, type Signals } from '../../model/signals.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
+import { isHttpStatusOrZero, toGrpcCodeName } from '../../promql/statuses.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
+import { addRequestCounts } from '../comparison/evidence.ts';
+import { type EventRate, scoreHigherRate } from '../comparison/poisson.ts';
+import { getVersionUnderTest } from '../metric-state.ts';
+import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
+import { withoutGeneratedLoad } from './generated-load.ts';
+import {
+  type CounterDecrease,
+  type CounterDecreasesByPod,
+  type CounterDrop,
+  type CountingGap,
+  type Cursors,
+  detectCountingGap,
+  type ExtractedIncrements,
+  extractCounterIncrements,
+  findCounterDrops,
+  getPodFirstSeenTime,
+  type Increment,
+  type IncrementOptions,
+  resumeRestartedCounters,
+} from './increments.ts';
+import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
+import { isProbeRoute, MAX_NAMED_ROUTES, OTHER_ROUTES, readRouteFromLabels } from './routes.ts';
+
+/** One version's counts from a single poll. */
+export interface PollCounts {
+  readonly cursors: Cursors;
+  readonly doubts: readonly SuspectedCounterReset[];
+  readonly lives: MetricState['lives'];
+  /** The counts of each new scrape interval, oldest first. `analysed` is the subset that qualifies for analysis. */
+  readonly readings: readonly ScrapeReading[];
+  readonly analysed: readonly ScrapeReading[];
+  /** The routes that are counted under their own name. */
+  readonly routes: readonly string[];
+  /**
+   * This poll's requests and failures. For a latency metric, failures are the requests slower than its first bound.
+   * `step` counts only the scrapes since the step began, and `all` counts every scrape.
+   */
+  readonly step: RequestCounts;
+  readonly all: RequestCounts;
+  /** The number of pods that are currently being scraped. */
+  readonly pods: number;
+  /** The time up to which every current pod has been scraped. Null if there are no pods. */
+  readonly scrapedUntil: Ms | null;
+  /** Whether requests are missing because a request counter decreased. */
+  readonly gap: CountingGap;
+  readonly failuresByPod: Readonly<Record<string, number>>;
+  /** The pods whose counters decreased although they did not restart. */
+  readonly dropped: readonly string[];
+}
+
+export interface CountingOptions {
+  readonly arm: VersionRole;
+  /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
+  readonly bounds: readonly (number | null)[];
+  /**
+   * The time from which the step's requests are counted. A series that was not read before is also counted from this
+   * time.
+   */
+  readonly since: Ms;
+  /**
+   * The time from which requests count towards the current step, for a metrics provider that reports in time buckets.
+   * `since` then only excludes the data that does not belong to this rollout.
+   */
+  readonly stepSince?: Ms;
+  readonly scrapeMs: Ms;
+  readonly ignoreFirstMs: Ms;
+  /** A pod that first appears after this time is assumed to have started counting at zero. */
+  readonly bornAfter?: Ms | undefined;
+  readonly isNew?: (series: Series) => boolean;
+  readonly firstSince?: Ms | undefined;
+  /** Only scrapes after this time are analysed. Defaults to `since`. */
+  readonly analysedSince?: Ms;
+  /**
+   * The preset's settings for the checks beyond the error rate, such as its route and status labels. Unset if the
+   * metric does not come from a preset.
+   */
+  readonly signals?: Signals | undefined;
+  /** The requests that the action's own smoke tests sent. */
+  readonly checks?: SmokeTestRequests | undefined;
+  readonly update?: StableUpdateWindow | null;
+  readonly podStatus: VersionStatus | null;
+  /** The time at which the poll that produced `podStatus` started. */
+  readonly podStatusAt: Ms;
+  readonly now: Ms;
+}
+
+/**
+ * Turns one version's raw counter samples into request and failure counts for each scrape interval. Each request is
+ * counted once, and only if it belongs to this rollout. See docs/concepts/canary-analysis.md.
+ */
+export const countVersionRequests = (
+  metric: MetricState,
+  sample: CounterSample,
+  options: CountingOptions,
+): PollCounts => {
+  const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
+  const groups = groupSeriesByCounterType(sample);
+  const decreases = classifyCounterDecreases(metric, groups, options);
+  const extracted = extractIncrementsOfAllSeries(
+    metric.cursors,
+    groups,
+    { ...options, podScope: `pod|${arm}`, falls: decreases },
+    arm,
+  );
+  const routes = metric.routes ?? signals?.routes ?? [];
+  const converted = mergeIncrementsByScrape(sample, extracted.sides, { bounds, signals, routes });
+  const { generated, kind } = sample;
+  const load = { arm, signals, generated: generated ?? [], series: groups[0]?.series ?? [] };
+  const userTraffic = withoutGeneratedLoad(converted.readings, extracted.cursors, {
+    ...load,
+    isHistogram: kind === 'buckets',
+  });
+  const { readings, cursors } = withoutProbeRequests(userTraffic.readings, userTraffic.cursors, options);
+  const totalCounts = sumScrapedRequestsAndFailures(readings);
+  const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
+  // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
+  // left out if they may come from the `load` input's generated requests.
+  const [started = 0, failed = 0] = extracted.sides.map((group) => group.started);
+  const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
+  return {
+    cursors,
+    doubts: trackUnexplainedCounterDrops(metric, decreases, options),
+    lives: recordContainerInstanceAfterReset(metric, decreases, options),
+    readings,
+    analysed: readings.filter(
+      (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
+    ),
+    routes: converted.routes,
+    step: sumScrapedRequestsAndFailures(readings.filter(({ to }) => to > stepSince)),
+    all:
+      signals === undefined && generated === undefined ? addRequestCounts(totalCounts, firstScrapeCounts) : totalCounts,
+    pods: scrapes.length,
+    scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
+    gap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
+      scope: `requests|${arm}`,
+      falls: decreases,
+    }),
+    failuresByPod: bounds[0] === null ? sumFailuresByPod(readings) : {},
+    dropped: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
+  };
+};
+
+/**
+ * Forgets the last processed point of each deleted series, unless it is newer than the deletion. `ends` maps series ids
+ * to end times.
+ */
+export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
+  if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
+  const remaining = { ...cursors };
+  for (const { role, series } of groupSeriesByCounterType(sample)) {
+    for (const { id } of series) {
+      const key = `${role}|${sample.arm}|${id}`;
+      const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
+      if (end !== undefined && (remaining[key]?.[0] ?? end) <= end) delete remaining[key];
+    }
+  }
+  return remaining;
+};
+
+/**
+ * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
+ * histogram bound.
+ */
+export const sumScrapedRequestsAndFailures = (
+  readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
+  stream = 0,
+): RequestCounts => ({
+  requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
+  failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
+});
+
+const classifyCounterDecreases = (
+  metric: MetricState,
+  groups: readonly SeriesGroup[],
+  options: CountingOptions,
+): CounterDecreasesByPod => {
+  const { arm, since } = options;
+  const drops = groups
+    .filter(({ role }) => role !== 'sums')
+    .flatMap(({ role, series }) => findCounterDrops(metric.cursors, series, { scope: `${role}|${arm}`, since }));
+  return new Map(
+    [...new Set(drops.map(({ pod }) => pod))].map((pod) => {
+      const hasSustainedDrop = drops.some((drop) => drop.pod === pod && drop.hasSustainedDrop);
+      return [
+        pod,
+        classifyPodCounterDecrease(
+          metric,
+          pod,
+          { deep: hasCounterDroppedByHalf(drops, pod), isTold: hasSustainedDrop },
+          options,
+        ),
+      ];
+    }),
+  );
+};
+
+/**
+ * Returns the last scrape time of each live pod. Deleted pods, whose series the metrics provider still returns, are
+ * recognised by their old scrapes. Pod names cannot be used, because a recent release of the same version has the same
+ * pod template hash.
+ */
+const listLatestScrapeTimes = (
+  series: readonly Series[],
+  { scrapeMs }: Pick<CountingOptions, 'scrapeMs'>,
+): readonly Ms[] => {
+  const lastScrapeByPod = new Map<string | null, Ms>();
+  for (const { pod, points } of series)
+    lastScrapeByPod.set(pod, Math.max(lastScrapeByPod.get(pod) ?? 0, points.at(-1)?.[0] ?? 0));
+  const newest = Math.max(0, ...lastScrapeByPod.values());
+  return [...lastScrapeByPod.values()].filter((at) => newest - at <= MAX_SCRAPE_INTERVALS_APART * scrapeMs);
+};
+
+const extractIncrementsOfAllSeries = (
+  initialCursors: Cursors,
+  groups: readonly SeriesGroup[],
+  options: Omit<IncrementOptions, 'scope'>,
+  version: VersionRole,
+): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } => {
+  let cursors = initialCursors;
+  const sides: ExtractedIncrements[] = [];
+  for (const { role, series } of groups) {
+    const groupOptions = { ...options, scope: `${role}|${version}` };
+    const resumedCursors = resumeRestartedCounters(cursors, series, groupOptions);
+    const increments = extractCounterIncrements(resumedCursors, series, groupOptions);
+    cursors = increments.cursors;
+    sides.push(increments);
+  }
+  return { cursors, sides };
+};
+
+const isInIgnoreFirstPeriod = (
+  { pod, to }: ScrapeReading,
+  cursors: Cursors,
+  { arm, ignoreFirstMs }: CountingOptions,
+): boolean => ignoreFirstMs > 0 && to <= (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
+
+const mayScrapeIncludeOldVersion = (
+  { pod, from }: ScrapeReading,
+  cursors: Cursors,
+  { arm, update }: CountingOptions,
+): boolean =>
+  update != null &&
+  from < update.to &&
+  (pod === null || (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
+
+const shouldAnalyseScrape = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean =>
+  !isInIgnoreFirstPeriod(reading, cursors, options) && !mayScrapeIncludeOldVersion(reading, cursors, options);
+
+/**
+ * Counts the canary pods that were scraped more than once. The number of ready pods would be too high, because a new
+ * pod is ready before its metrics can show a failure.
+ */
+export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
+  const listCursorTimes = (scope: string): readonly Ms[] =>
+    Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(`${scope}|canary|`) ? [at] : []));
+  const newest = listCursorTimes('requests').reduce((latest, at) => Math.max(latest, at), 0);
+  return listCursorTimes('pod').filter((since) => since < newest).length;
+};
+
+const sumFailuresByPod = (readings: readonly ScrapeReading[]): Readonly<Record<string, number>> => {
+  const failuresByPod = new Map<string, number>();
+  for (const {
+    pod,
+    failures: [failed = 0],
+  } of readings)
+    if (pod !== null && failed > 0) failuresByPod.set(pod, (failuresByPod.get(pod) ?? 0) + failed);
+  return Object.fromEntries(failuresByPod);
+};
+
+// --- Counters that decreased ------------------------------------------------------
+
+/**
+ * A restarted counter is assumed to drop below half of its previous value. A smaller drop indicates a lagging metrics
+ * provider.
+ */
+const hasCounterDroppedByHalf = (drops: readonly CounterDrop[], pod: string): boolean => {
+  const podDrops = drops.filter((drop) => drop.pod === pod);
+  const sumDrops = (getValue: (drop: CounterDrop) => number): number =>
+    podDrops.reduce((sum, drop) => sum + getValue(drop), 0);
+  return sumDrops(({ after }) => after) * 2 < sumDrops(({ before }) => before);
+};
+
+/**
+ * Classifies why a pod's counter decreased. A restart can only be confirmed by a pod status that was read after the
+ * decrease.
+ */
+const classifyPodCounterDecrease = (
+  metric: MetricState,
+  pod: string,
+  { deep, isTold }: { readonly deep: boolean; readonly isTold: boolean },
+  { arm, podStatus, podStatusAt }: CountingOptions,
+): CounterDecrease => {
+  const doubt = metric.doubts.find((candidate) => candidate.pod === pod && candidate.arm === arm);
+  const lives = podStatus?.lives ?? null;
+  if (doubt === undefined || lives === null || podStatusAt <= doubt.since) return 'wait';
+  const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
+  const countedLife = metric.lives[buildVersionPodKey(arm, pod)];
+  if (deep && life !== undefined && countedLife !== undefined && life !== countedLife) return 'reset';
+  return isTold ? 'restart' : 'drop';
+};
+
+const buildVersionPodKey = (arm: VersionRole, pod: string): string => `${arm}|${pod}`;
+
+const trackUnexplainedCounterDrops = (
+  metric: MetricState,
+  decreases: CounterDecreasesByPod,
+  { arm, now }: CountingOptions,
+): readonly SuspectedCounterReset[] => {
+  const otherVersionDoubts = metric.doubts.filter((candidate) => candidate.arm !== arm);
+  const undecidedPods = [...decreases].flatMap(([pod, decrease]) => (decrease === 'wait' ? [pod] : []));
+  return [
+    ...otherVersionDoubts,
+    ...undecidedPods.map(
+      (pod) =>
+        metric.doubts.find((candidate) => candidate.arm === arm && candidate.pod === pod) ?? { arm, pod, since: now },
+    ),
+  ];
+};
+
+/**
+ * After a counter reset, records which container instance the pod's counters now come from. The same is done after an
+ * unexplained decrease, if no instance was recorded for the pod yet.
+ */
+const recordContainerInstanceAfterReset = (
+  metric: MetricState,
+  decreases: CounterDecreasesByPod,
+  { arm, podStatus }: CountingOptions,
+): MetricState['lives'] => {
+  const lives = podStatus?.lives ?? {};
+  const newLives = [...decreases].flatMap(([pod, decrease]) => {
+    const key = buildVersionPodKey(arm, pod);
+    const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
+    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && metric.lives[key] === undefined);
+    return shouldRecord && life !== undefined ? [[key, life] as const] : [];
+  });
+  return newLives.length === 0 ? metric.lives : { ...metric.lives, ...Object.fromEntries(newLives) };
+};
+
+/**
+ * Records which container instance each pod's counters belong to, so that a later restart can be detected. Until a
+ * pod's counters are first read, each poll overwrites its entry with the newest instance. After that, this function
+ * leaves the entry alone.
+ */
+export const recordObservedContainerInstances = (
+  metric: MetricState,
+  arm: VersionRole,
+  lives: VersionStatus['lives'],
+): MetricState => {
+  if (lives === null || metric.streams.length === 0) return metric;
+  const newLives = Object.entries(lives).flatMap(([pod, life]) => {
+    const key = buildVersionPodKey(arm, pod);
+    const isAlreadyCounted =
+      metric.lives[key] !== undefined && getPodFirstSeenTime(metric.cursors, `pod|${arm}`, pod) !== null;
+    return isAlreadyCounted ? [] : [[key, life] as const];
+  });
+  return { ...metric, lives: { ...metric.lives, ...Object.fromEntries(newLives) } };
+};
+
+// The following functions merge the increments of single series into one set of counts per target and scrape, by route
+// and status.
+
+type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
+
+/**
+ * The counter series that have one role in a metric, such as its requests or its failures. The role also prefixes their
+ * keys in the state.
+ */
+interface SeriesGroup {
+  readonly role: 'requests' | 'failures' | 'buckets' | 'sums';
+  readonly series: readonly Series[];
+}
+
+/**
+ * Groups a sample's series into requests, failures, histogram buckets and latency sums, with the requests first. The id
+ * of each bucket series is prefixed with its bound and a space.
+ */
+const groupSeriesByCounterType = (sample: CounterSample): readonly SeriesGroup[] => {
+  if (sample.kind === 'counters')
+    return [
+      { role: 'requests', series: sample.requests },
+      { role: 'failures', series: sample.failures },
+    ];
+  const finite = sample.buckets.filter(({ bound }) => Number.isFinite(bound));
+  return [
+    { role: 'requests', series: sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) },
+    { role: 'buckets', series: finite.map((bucket) => ({ ...bucket, id: `${bucket.bound} ${bucket.id}` })) },
+    { role: 'sums', series: sample.sums ?? [] },
+  ];
+};
+
+interface ReadingOptions {
+  readonly bounds: readonly (number | null)[];
+  readonly signals: Signals | undefined;
+  /** The routes that are already counted under their own name. */
+  readonly routes: readonly string[];
+}
+
+interface DraftReading {
+  readonly pod: string | null;
+  from: number;
+  readonly to: number;
+  requests: number;
+  readonly failures: number[];
+  readonly counts: Record<string, number>;
+}
+
+/** The route and HTTP status of a series. `route` is null for health probes and metrics scrapes. */
+interface RouteAndStatus {
+  readonly route: string | null;
+  readonly status: string | null;
+}
+
+/**
+ * Reads a series' route and status labels. New routes are added to `namedRoutes` only up to a limit, because label
+ * values are untrusted and may be whole URLs.
+ */
+const readRouteAndStatus = (id: string, signals: Signals | undefined, namedRoutes: Set<string>): RouteAndStatus => {
+  if (signals === undefined) return { route: '', status: null };
+  const labels = parseSeriesLabels(id);
+  const route = readRouteFromLabels(labels, signals.routeLabels);
+  if (isPresetCheckEnabled(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
+  if (namedRoutes.size < MAX_NAMED_ROUTES) namedRoutes.add(route);
+  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: readResponseStatus(labels, signals) };
+};
+
+/** The labels that hold a gRPC code in the series of gRPC's middleware, OpenTelemetry, Istio and Linkerd. */
+const GRPC_STATUS_LABELS = ['grpc_code', 'rpc_grpc_status_code', 'grpc_response_status', 'grpc_status'];
+
+/** A gRPC code comes before the HTTP status, because a refused gRPC call has the HTTP status 200. */
+const readResponseStatus = (labels: ReadonlyMap<string, string>, { statusLabel }: Signals): string | null => {
+  for (const label of GRPC_STATUS_LABELS) {
+    const code = toGrpcCodeName(labels.get(label) ?? '');
+    if (code !== null) return code;
+  }
+  const status = labels.get(statusLabel ?? '')?.toLowerCase() ?? '';
+  return isHttpStatusOrZero(status) ? status : null;
+};
+
+const addRouteCount = ({ counts }: DraftReading, countName: string, route: string, amount: number): void => {
+  counts[toRouteCountKey(countName, route)] = (counts[toRouteCountKey(countName, route)] ?? 0) + amount;
+};
+
+/**
+ * Counts the requests of one histogram series that were slower than each bound. A version with different buckets is
+ * read at its next higher bound, which never counts a fast request as slow.
+ */
+const addSlowRequestCounts = (
+  draft: DraftReading,
+  route: string,
+  requests: number,
+  bucketCounts: ReadonlyMap<number, number>,
+  { bounds }: ReadingOptions,
+): void => {
+  const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
+  const countSlowerThan = (bound: number | undefined): number =>
+    bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
+  for (const bound of seriesBounds) addRouteCount(draft, toSlowRequestCountKey(bound), route, countSlowerThan(bound));
+  for (const [index, bound] of bounds.entries()) {
+    const nextBound = bound === null ? undefined : seriesBounds.find((seriesBound) => seriesBound >= bound);
+    draft.failures[index] = (draft.failures[index] ?? 0) + countSlowerThan(nextBound);
+  }
+};
+
+const buildScrapeKey = ({ to, pod }: Increment): string => `${to}|${pod}`;
+
+/** Groups histogram increments by scrape and series, and then by bucket bound. */
+const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<string, ReadonlyMap<number, number>> => {
+  const buckets = new Map<string, Map<number, number>>();
+  for (const increment of increments) {
+    const at = increment.id.indexOf(' ');
+    const key = `${increment.to}|${increment.id.slice(at + 1)}`;
+    buckets.set(
+      key,
+      (buckets.get(key) ?? new Map<number, number>()).set(Number(increment.id.slice(0, at)), increment.amount),
+    );
+  }
+  return buckets;
+};
+
+/**
+ * Merges counter increments into one set of counts per target and scrape. `extracted` holds the increments of each
+ * series group, in the order of `groupSeriesByCounterType`. A scrape with only probe requests is kept, with zero requests.
+ */
+const mergeIncrementsByScrape = (
+  sample: CounterSample,
+  extracted: readonly ExtractedIncrements[],
+  options: ReadingOptions,
+): { readonly readings: readonly ScrapeReading[]; readonly routes: readonly string[] } => {
+  const [requests = [], failuresOrBuckets = [], sums = []] = extracted.map(({ increments }) => increments);
+  const [drafts, labelsById, namedRoutes] = [
+    new Map<string, DraftReading>(),
+    new Map<string, RouteAndStatus>(),
+    new Set(options.routes),
+  ];
+  const addIncrements = (
+    increments: readonly Increment[],
+    count: (draft: DraftReading, increment: Increment, route: string) => void,
+  ): void => {
+    for (const increment of increments) {
+      const { pod, from, to, id } = increment;
+      const draft = drafts.get(buildScrapeKey(increment)) ?? {
+        pod,
+        from,
+        to,
+        requests: 0,
+        failures: options.bounds.map(() => 0),
+        counts: {},
+      };
+      // A series that has just appeared has no earlier scrape, so the scrape interval starts at the latest start among
+      // the target's series.
+      draft.from = Math.max(draft.from, from);
+      drafts.set(buildScrapeKey(increment), draft);
+      const labels = labelsById.get(id) ?? readRouteAndStatus(id, options.signals, namedRoutes);
+      labelsById.set(id, labels);
+      if (labels.route !== null) count(draft, increment, labels.route);
+    }
+  };
+  const buckets = groupBucketIncrements(sample.kind === 'buckets' ? failuresOrBuckets : []);
+  addIncrements(requests, (draft, { id, to, amount }, route) => {
+    const status = sample.kind === 'counters' ? labelsById.get(id)?.status : null;
+    draft.requests += amount;
+    addRouteCount(draft, REQUESTS_KEY, route, amount);
+    if (status != null) addRouteCount(draft, status, route, amount);
+    if (sample.kind === 'buckets')
+      addSlowRequestCounts(draft, route, amount, buckets.get(`${to}|${id}`) ?? new Map(), options);
+  });
+  addIncrements(sample.kind === 'counters' ? failuresOrBuckets : [], (draft, { amount }, route) => {
+    draft.failures[0] = (draft.failures[0] ?? 0) + amount;
+    addRouteCount(draft, FAILED_KEY, route, amount);
+  });
+  addIncrements(sums, (draft, { amount }, route) => addRouteCount(draft, LATENCY_SUM_KEY, route, amount));
+  return { readings: [...drafts.values()].sort((a, b) => a.to - b.to), routes: [...namedRoutes] };
+};
+
+/**
+ * The period in which stable's pods are updated. Stable's series may still count requests to the old version until
+ * `to`. A pod that appears after `from` runs the new version.
+ */
+interface StableUpdateWindow {
+  readonly from: Ms;
+  readonly to: Ms;
+}
+
+/** The log-likelihood ratio at which the old version counts as failing more often than the canary did. */
+const MIN_LOG_ODDS_OF_FIX = Math.log(5);
+
+const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
+  if (counts === undefined) return true;
+  const toRate = (version: VersionRole): EventRate => ({
+    events: sumCountsOverHttpRoutes(counts[version], FAILED_KEY),
+    exposure: sumCountsOverHttpRoutes(counts[version], REQUESTS_KEY),
+  });
+  return scoreHigherRate(toRate('stable'), toRate('canary'), 1) >= MIN_LOG_ODDS_OF_FIX;
+};
+
+/**
+ * Returns the period in which stable's series may mix the old and the new version, or null if they cannot. The first
+ * scrape after stable's update still contains the old version's last requests. If the release is a fix, their failures
+ * would be blamed on the new version.
+ */
+export const findStableUpdateWindow = (
+  rollout: Rollout,
+  metric: MetricState,
+  arm: VersionRole,
+): StableUpdateWindow | null => {
+  const { committedAt, stage, plan } = rollout;
+  if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
+  if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
+  // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They
+  // cannot make the new version look bad unless the old one failed more often.
+  if (!isStableUpdatedUnderTraffic(plan) && !mayOldVersionFailMoreOften(metric)) return null;
+  // Only the first stage after stable's update can see the old version's requests. That is normally `return-some`.
+  // Without a router that stage does not exist, so the current stage counts as the first.
+  const isFirstStageAfterUpdate =
+    hasStageFlag(stage, 'isFirstTrafficReturn') || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
+  return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;
+};

@@ -1,0 +1,56 @@
+// Reads an application's routes from the labels of its metrics.
+
+/** Only this many routes are counted by name. Any further routes are counted together. */
+export const MAX_NAMED_ROUTES = 30;
+export const OTHER_ROUTES = '(other)';
+export const MAX_ROUTE_LENGTH = 100;
+
+/**
+ * The labels that hold a path template in common libraries. Spring Boot uses `uri`, prometheus-fastapi-instrumentator
+ * `handler`, and starlette_exporter and express-prom-bundle `path`. Gin and Echo use `url`, Axum `endpoint`, Ktor
+ * `route`, and OpenTelemetry `http_route`. Prometheus renames a label to `exported_…` if the scrape target has a label
+ * of the same name.
+ */
+const PATH_LABELS = ['http_route', 'route', 'uri', 'handler', 'path', 'url', 'endpoint', 'exported_endpoint'];
+/**
+ * The labels that name an endpoint without a path: those of gRPC's Prometheus middleware, OpenTelemetry's RPC
+ * conventions, Rails and Django.
+ */
+const NAME_LABELS = [
+  ['grpc_service', 'grpc_method'],
+  ['rpc_service', 'rpc_method'],
+  ['controller', 'action'],
+  ['view'],
+];
+
+type Labels = ReadonlyMap<string, string>;
+
+/** Returns the labels that identify a route in these series, or an empty list if there are none. */
+export const detectRouteLabels = (series: readonly Labels[]): readonly string[] => {
+  const path = PATH_LABELS.find((label) => series.some((labels) => labels.get(label)?.startsWith('/')));
+  if (path !== undefined) return [path];
+  return NAME_LABELS.find((names) => series.some((labels) => names.every((name) => labels.has(name)))) ?? [];
+};
+
+export const areRouteLabelsPaths = (routeLabels: readonly string[]): boolean =>
+  PATH_LABELS.includes(routeLabels[0] ?? '');
+
+export const readRouteFromLabels = (labels: Labels, routeLabels: readonly string[]): string =>
+  routeLabels
+    .map((name) => labels.get(name) ?? '')
+    .join('/')
+    .slice(0, MAX_ROUTE_LENGTH);
+
+const HEALTH_ROUTE_PATTERN =
+  /^(?:\/(?:api|v\d+|q|-))*\/_{0,2}(?:health(?:z|y|[-_]?check)?|livez|liveness|readyz|readiness)(?:\/(?:live(?:ness)?|ready|readiness|started|startup))?\/?$/i;
+const MANAGEMENT_ROUTE_PATTERN = /^(?:\/q)?\/metrics\/?$|^\/actuator(?:\/|$)|^\/-\/ready$|^grpc\.health\.v1\.Health\//;
+
+/** True for routes that exist only for health probes. */
+export const isHealthRoute = (route: string): boolean => isProbeRoute(route) && !/metrics|prometheus/.test(route);
+
+/**
+ * True for routes that exist only for health probes and metrics scrapes. Routes such as `/` and `/ping` may also have
+ * users, and are handled in probes.ts.
+ */
+export const isProbeRoute = (route: string): boolean =>
+  HEALTH_ROUTE_PATTERN.test(route) || MANAGEMENT_ROUTE_PATTERN.test(route);

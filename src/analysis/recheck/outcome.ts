@@ -1,0 +1,59 @@
+// Decides whether a symptom stopped or continued while the canary had no traffic.
+import type { Doubt, Recheck } from '../../model/recheck.ts';
+import type { MetricState, Rollout } from '../../model/rollout.ts';
+import type { Ms } from '../../util/units.ts';
+import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';
+import {
+  computeObservedMs,
+  computeServiceRequestRate,
+  countAllRequests,
+  countSymptom,
+  sumServiceCounts,
+} from './symptom.ts';
+
+/** A recheck ends early if the healthy level is more likely than the degraded one by this log-likelihood ratio. */
+const MIN_LOG_ODDS_STOPPED = Math.log(1000);
+/** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
+const MIN_LOG_ODDS_CONTINUED = Math.log(10);
+const MIN_LOG_ODDS_RATE_RECOVERED = Math.log(5);
+
+/** Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time. */
+const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, observedMs: Ms): number => {
+  const healthy = getPositiveHealthyLevel(doubt);
+  const score = (count: number, exposure: number): number =>
+    (count * Math.log(doubt.degraded / healthy) - exposure * (doubt.degraded - healthy)) / (doubt.eventSize ?? 1);
+  if (doubt.signal === 'unanswered') return score(computeServiceRequestRate(metric, since) * observedMs, observedMs);
+  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
+  return score(countSymptom(counts, doubt), countAllRequests(counts));
+};
+
+/**
+ * Returns the outcome of a recheck whose weight of 0 has been in effect since `since`, or null while it must go on. A
+ * symptom only counts as continued at the end of the recheck, because a service may need time to recover.
+ */
+export const findRecheckOutcome = (
+  { plan, metrics }: Rollout,
+  { doubt, reason }: Recheck,
+  since: Ms,
+  now: Ms,
+): Pick<Recheck, 'outcome' | 'baseline'> | null => {
+  const metric = metrics.find(({ name }) => name === reason.metric);
+  const stopped = { outcome: 'stopped', baseline: null } as const;
+  if (metric === undefined) return stopped;
+  const { counterMs } = plan.timings;
+  const durationMs = getRecheckDurationMs(plan);
+  const scoreSince = (start: Ms): number => {
+    const observedMs = computeObservedMs(metric, start, counterMs);
+    return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
+  };
+  const score = scoreSince(since);
+  if (score <= -MIN_LOG_ODDS_STOPPED) return stopped;
+  if (now - since < durationMs) return null;
+  const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
+  // The request rate also drifts by itself, so it must clearly recover to count against the canary.
+  const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
+  if (score < minScore || lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
+  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
+  const ms = countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since));
+  return { outcome: 'continued', baseline: { counts, ms } };
+};

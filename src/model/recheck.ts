@@ -1,0 +1,47 @@
+// A recheck sets the canary's weight to 0 for a moment. A fault of the new version then stops. A bot, a heavy tenant or
+// an outside incident continues.
+import { z } from 'zod';
+import { reasonSchema } from './reason.ts';
+import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
+
+const symptomSchema = z.object({
+  /** The way in which users miss a timely, successful response. `overload` affects both versions. */
+  signal: z.enum(['errors', 'client-errors', 'unanswered', 'slowness', 'overload']),
+  /** The kind of `RouteCounts` entry that measures the symptom, such as `failed`, `404` or `sum`. */
+  countName: textSchema,
+  /** The HTTP route that has the symptom, or null for all routes. */
+  route: textSchema.nullable(),
+});
+/** A finding against the canary, in a form that can also be measured while the canary has no traffic. */
+export type Symptom = Infer<typeof symptomSchema>;
+
+export const doubtSchema = symptomSchema.extend({
+  /**
+   * The symptom's level in the whole service if the new version is not its cause. A level is a count per request. For
+   * `unanswered`, it is the number of responses per millisecond.
+   */
+  degraded: countSchema,
+  /** The level to which the service returns at weight 0 if the new version is the cause. */
+  healthy: countSchema,
+  /** How much of the symptom's count makes one independent event. Unset means 1. */
+  eventSize: z.number().positive().exactOptional(),
+});
+/** A symptom that may have another cause than the new version, with the two levels that a recheck can find. */
+export type Doubt = Infer<typeof doubtSchema>;
+
+export const recheckSchema = z.object({
+  doubt: doubtSchema,
+  /** The reason for the rollback if the recheck confirms the symptom. It names the metric. */
+  reason: reasonSchema,
+  since: instantSchema,
+  /** Whether the symptom stopped or continued at weight 0. Null while the recheck is running. */
+  outcome: z.enum(['stopped', 'continued']).nullable(),
+  /** When the canary's weight was in effect again. Null until then. */
+  restoredAt: instantSchema.nullable(),
+  /**
+   * If the symptom continued, the counts of both versions at weight 0, and the time that they cover. They are the
+   * service's level without the canary, and become null again when the service falls below it.
+   */
+  baseline: z.object({ counts: z.record(z.string().max(300), z.number().finite()), ms: countSchema }).nullable(),
+});
+export type Recheck = Infer<typeof recheckSchema>;

@@ -1,0 +1,13 @@
+import { z } from 'zod';
+import { type Infer, ratioSchema } from './schema.ts';
+
+const MAX_WARM_UP_MS = 3_600_000;
+
+export const serviceProfileSchema = z.object({
+  /** How long a new pod was noticeably slower than stable. Unset if latency was not measured. */
+  warmUpMs: z.number().min(0).max(MAX_WARM_UP_MS).exactOptional(),
+  /** The share of stable's requests that take the route, and so follow the weight. Unset if it was not measured. */
+  routedShare: ratioSchema.exactOptional(),
+});
+/** The properties of a service that only a release can measure. A promotion stores them for the next release. */
+export type ServiceProfile = Infer<typeof serviceProfileSchema>;

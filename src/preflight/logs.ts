@@ -1,0 +1,49 @@
+// Checks that `preset: logs` will have something to compare.
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { createObjectRef, type ObjectCache, type Permission, POD } from '../kube/objects/objects.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import { canCompareLogsAtWeight } from '../rollout/machine/logs.ts';
+import { isPodReadyAndStaying, listContainersForLogs } from '../rollout/reconciler/read-logs.ts';
+import type { PreflightContext } from './context.ts';
+
+const WHERE = 'preset: logs';
+/** Stable's log counts as unreadable only if it is on this many pods, because one node may be down. */
+const MAX_PODS_TO_TRY = 3;
+
+/** The analysis needs `pods/log` even with `pod-logs: off`, which only keeps log lines out of the reports. */
+export const listLogsPresetPermissions = ({ judgement }: Spec): readonly Permission[] =>
+  judgement.logs === undefined
+    ? []
+    : [{ group: '', resource: 'pods/log', verbs: ['get'], why: 'compare the errors that canary and stable log' }];
+
+export const checkLogsPreset = async (
+  { cluster, workload, signal }: PreflightContext,
+  { judgement: { logs }, steps, target }: Plan,
+  cache: ObjectCache,
+): Promise<readonly Finding[]> => {
+  if (logs === undefined) return [];
+  const overrides = logs.dryRun || logs.onNoData === 'ignore' ? ({ severity: 'warning' } as const) : {};
+  if (!steps.some(canCompareLogsAtWeight)) {
+    const message = 'No step has a weight between 0% and 100%, so the logs of canary and stable cannot be compared.';
+    return [createFinding('logs-no-split', WHERE, message, 'Add such a step, or remove `preset: logs`.', overrides)];
+  }
+  const pods = workload.listPods(cache, target, 'stable').filter(isPodReadyAndStaying).slice(0, MAX_PODS_TO_TRY);
+  const responses = await Promise.all(
+    pods.flatMap((pod) =>
+      listContainersForLogs(pod, target).map((container) =>
+        cluster.readLogs(createObjectRef(POD, target.namespace, pod.metadata.name), container, 1, false, signal),
+      ),
+    ),
+  );
+  const texts = responses.filter((response) => response.kind === 'ok').map(({ value }) => value);
+  const failure = responses.find((response) => response.kind !== 'ok');
+  if (texts.length === 0 && failure !== undefined) {
+    const message = `Stable's log cannot be read: ${failure.message}`;
+    const advice = 'Check that `kubectl logs` works with the same credentials.';
+    return [createFinding('logs-unreadable', WHERE, message, advice, overrides)];
+  }
+  if (texts.length === 0 || texts.some((text) => text.trim() !== '')) return [];
+  const message = "Stable's log is empty. If the app writes its errors to a file, the analysis cannot see them.";
+  return [createFinding('logs-empty', WHERE, message, 'Log to stdout or stderr.')];
+};

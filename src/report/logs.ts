@@ -1,0 +1,22 @@
+// The report's lines on `preset: logs`.
+import { formatLogErrorRates } from '../analysis/logs/compare-logs.ts';
+import { LOGS_METRIC_NAME, LOGS_PRESET } from '../model/logs.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import { boldText, type InlineText, inlineCode, inlineText, messageToInlineText } from './inline.ts';
+
+export const describePlannedLogsCheck = ({ judgement: { logs } }: Plan): InlineText | null => {
+  if (logs === undefined) return null;
+  return inlineText`Errors in the canary's log are compared with stable's${logs.dryRun ? ', and only reported' : ''} (${inlineCode(`preset: ${LOGS_PRESET}`)}).`;
+};
+
+/** Gives both versions' error rates over the whole rollout, or the reason why no step was analysed. */
+export const describeLogsResult = ({ logs, steps }: Rollout): readonly InlineText[] => {
+  const results = steps.flatMap(({ metrics }) => metrics).filter(({ name }) => name === LOGS_METRIC_NAME);
+  const lastResult = results.findLast(({ canary }) => canary !== null) ?? results.at(-1);
+  if (lastResult === undefined) return [];
+  const name = boldText(inlineText`${LOGS_METRIC_NAME}`);
+  if (logs !== undefined && results.some(({ odds }) => odds !== null))
+    return [inlineText`${name}: ${messageToInlineText(formatLogErrorRates(logs.total))}.`];
+  return [inlineText`${name} were not analysed: ${messageToInlineText(lastResult.explanation)}.`];
+};

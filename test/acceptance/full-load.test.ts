@@ -1,0 +1,40 @@
+// Tests the analysis of the canary with all traffic, before the point of no return.
+import { expect, test } from 'vitest';
+import { runAppScenario, runWithRealisticApp } from '../sandbox/app/release.ts';
+import { getScenario, parseResultWithLastWeight } from './realistic-scenarios.ts';
+
+test.each(['fails-at-full-load', 'fails-at-full-load-traefik'])('rolls back %s, and leaves stable as it was', (name) =>
+  runWithRealisticApp(getScenario(name), 2, async ({ sandbox, release }) => {
+    const readStableSpec = () => sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.['spec'];
+    const before = structuredClone(readStableSpec());
+    const outcome = await release();
+
+    expect(parseResultWithLastWeight(outcome)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
+    expect(outcome.run.summary.split('\n')[0]).toContain('at 100%');
+    expect(readStableSpec()).toEqual(before);
+  }),
+);
+
+test('promotes a good release if an incident begins with the full load', async () => {
+  let hasBegun = false;
+  const scenario = getScenario('equal', {
+    change: (_, { newShare, random }) => {
+      hasBegun ||= newShare > 0.9;
+      return hasBegun && random() < 0.2 ? { code: 503 } : null;
+    },
+  });
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).status).toBe('promoted');
+});
+
+test('a good release with 30s scrapes takes at most 120s beyond its steps, on average', async () => {
+  const overheads: number[] = [];
+  // The time depends on when each pod is scraped, which the seed decides.
+  for (const seed of [2, 4, 6, 8, 10]) {
+    const outcome = await runAppScenario(getScenario('equal', { errorRate: 0, rps: 20 }), seed);
+    expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
+    overheads.push(outcome.seconds - 5 * 60);
+  }
+
+  expect(overheads.reduce((sum, seconds) => sum + seconds) / overheads.length).toBeLessThanOrEqual(120);
+});
