@@ -44,7 +44,7 @@ export const UPPER_BOUND_MULTIPLES = [1.1, 1.25, 1.5, 1.75, 2, 2.5, 3, 4, 5, 7, 
 /** An upper bound is reported at this likelihood ratio, which corresponds to 95% confidence. */
 const CONFIDENCE_95_ODDS = 20;
 /** Caps the evidence score, so that it stays finite in JSON and readable in reports. */
-const MAX_EVIDENCE_SCORE = 1e12;
+export const MAX_EVIDENCE_SCORE = 1e12;
 
 export const ZERO_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 const createZeroArray = (template: readonly unknown[]): readonly number[] => template.map(() => 0);

@@ -1,5 +1,5 @@
 // Compares the error rate of each route, because the overall rate hides a broken route with little traffic.
-import type { StepResponses } from '../../model/metric.ts';
+import type { RequestCounts, StepResponses } from '../../model/metric.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -8,12 +8,36 @@ import {
   REQUESTS_KEY,
   type RouteCounts,
 } from '../../model/readings.ts';
+import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
 import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
 
 /** A route may fail this many times as often on the canary as on stable. */
 const ROUTE_TOLERANCE = 2;
+
+/** The error rates that the test for a broken route assumes. */
+const BROKEN_ROUTE_ERROR_RATES = { canary: 0.95, stable: 0.02 } as const;
+
+const computeBinomialLogLikelihood = ({ requests, failures }: RequestCounts, errorRate: number): number =>
+  Math.min(failures, requests) * Math.log(errorRate) + Math.max(0, requests - failures) * Math.log(1 - errorRate);
+
+/**
+ * Returns one step's log evidence that a route fails on the canary and works on stable. The usual test only asks how
+ * the failures are split, which says little at a high weight. This one also counts stable's successes. Against the
+ * pooled rate, the likelihood ratio is an evidence score for any error rate that both versions share.
+ */
+const scoreBrokenRoute = (canary: RequestCounts, stable: RequestCounts): number => {
+  if (canary.requests <= 0 || stable.requests <= 0) return 0;
+  const rates = BROKEN_ROUTE_ERROR_RATES;
+  const total = addRequestCounts(canary, stable);
+  const pooledRate = (rates.canary * canary.requests + rates.stable * stable.requests) / total.requests;
+  return (
+    computeBinomialLogLikelihood(canary, rates.canary) +
+    computeBinomialLogLikelihood(stable, rates.stable) -
+    computeBinomialLogLikelihood(total, pooledRate)
+  );
+};
 
 export interface RouteComparison extends ResponseComparison {
   readonly route: string;
@@ -30,7 +54,13 @@ export const findWorstRoute = (steps: readonly StepResponses[], phi: number): Ro
       requests: getRouteCount(counts, REQUESTS_KEY, route),
       failures: getRouteCount(counts, FAILED_KEY, route),
     });
-    return { ...compareResponseCounts(steps, selectCounts, { phi, tolerance: ROUTE_TOLERANCE }), route };
+    const comparison = compareResponseCounts(steps, selectCounts, { phi, tolerance: ROUTE_TOLERANCE });
+    const brokenLogOdds = steps.reduce(
+      (sum, { canary, stable }) => sum + scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / phi,
+      0,
+    );
+    const brokenOdds = Math.min(MAX_EVIDENCE_SCORE, Math.exp(brokenLogOdds));
+    return { ...comparison, odds: (comparison.odds + brokenOdds) / 2, route };
   });
   const [worst] = comparisons.sort((a, b) => b.odds - a.odds);
   return worst === undefined || routes.length < 2 ? null : { ...worst, odds: worst.odds / routes.length };
