@@ -108,11 +108,10 @@ const MIN_LOG_ODDS_OF_SHORTFALL = Math.log(100);
 const MAX_LOG_ODDS = 27;
 /** With this log-likelihood ratio, the requests that the canary lacks count as having bypassed the route. */
 const MIN_LOG_ODDS_OF_BYPASS = Math.log(20);
-/**
- * At a weight that yields less evidence, a drift of the traffic could pass for hangs, and a recheck could not tell them
- * apart. The test then waits for a higher weight.
- */
-const MIN_LOG_ODDS_PER_MINUTE = 5;
+/** A smaller fall of the service's total could be a drift of the traffic. The test then waits for a higher weight. */
+const MIN_MISSING_SHARE = 0.06;
+/** The test also waits for a higher weight if the current one yields too little evidence to be worth holding. */
+const MIN_LOG_ODDS_PER_MINUTE = 3;
 
 /** The responses of both versions in a period, and the requests that they would be if the canary's shortfall hangs. */
 interface ServiceTotal {
@@ -168,19 +167,25 @@ export const findUnansweredEvidence = (rollout: Rollout, metric: MetricState): S
   if (latest === undefined || latest.responses === 0 || latest.requests === latest.responses) return null;
   if (withoutCanary !== undefined) totals.push({ ...withoutCanary, responses: withoutCanary.requests });
   const dispersion = history?.dispersion ?? 1;
-  const logOdds = scoreRequestsMissingFromTotal(totals) / dispersion;
+  const totalLogOdds = scoreRequestsMissingFromTotal(totals) / dispersion;
+  // If the last release measured how many requests bypass the route, a further shortfall is evidence in itself.
+  const isRoutedShareKnown = plan.profile?.routedShare !== undefined && recheck === undefined;
+  const logOdds = totalLogOdds + (isRoutedShareKnown ? MIN_LOG_ODDS_OF_SHORTFALL : 0);
   const requestsPerMinute = (60_000 * latest.requests) / latest.ms;
   const missingShare = (rollout.traffic.wanted.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
   const logOddsPerMinute =
     scorePoissonShortfall((1 - missingShare) * requestsPerMinute, requestsPerMinute) / dispersion;
-  if (logOddsPerMinute < MIN_LOG_ODDS_PER_MINUTE) return null;
+  if (missingShare < MIN_MISSING_SHARE || logOddsPerMinute < MIN_LOG_ODDS_PER_MINUTE) return null;
+  // A scrape that spans two weights is split as if no request bypassed the route, which understates the total at the
+  // higher weight. A recheck needs that total, so the finding only holds the weight until a whole scrape has shown it.
+  const isTotalMeasured = steps.at(-1)?.step === rollout.steps.length - 1 && latest.ms >= plan.timings.counterMs;
   const cause =
-    logOdds < MIN_LOG_ODDS_OF_BYPASS
+    totalLogOdds < MIN_LOG_ODDS_OF_BYPASS
       ? 'The others either hang or bypass the route'
       : `The service's total fell too, so about ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`;
   return {
     cause: 'unanswered',
-    odds: Math.exp(Math.min(MAX_LOG_ODDS, logOdds)),
+    odds: Math.exp(Math.min(isTotalMeasured ? MAX_LOG_ODDS : 0, logOdds)),
     needsMoreTime: rollout.phase === 'progressing' && logOdds > -MIN_LOG_ODDS_OF_BYPASS,
     failures: due - answered,
     text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,

@@ -158,7 +158,9 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   );
   const before = metric.traffic ?? { until: 0, steps: [], silence: NO_SILENCE };
   const from = Math.max(before.until, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
-  if (until <= from) return metric;
+  // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
+  const newest = Math.max(canary.at(-1)?.to ?? 0, stable.at(-1)?.to ?? 0);
+  if (until <= from || (metric.traffic === undefined && newest < from + timings.counterMs)) return metric;
   const periods = listCanaryWeightTimeRanges(rollout);
   const traffic = periods
     .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(until, period.to) }))
