@@ -94,6 +94,30 @@ describe('a finding that may have another cause', () => {
   });
 });
 
+describe('a finding while the canary scales up', () => {
+  test.each([
+    ['the next step', '20, 80'],
+    ['the promotion', '20'],
+  ])('for %s repeats the weight that showed it', (_, weights) => {
+    const scenario = getScenario('equal', {
+      startSeconds: 150,
+      inputs: { weights },
+      client: { rps: 8, from: 80, seconds: 3600, sticks: true, route: '/search', code: 404, ms: 5 },
+    });
+    return runWithRealisticApp(scenario, 1, async (app) => {
+      const seenWeights = [0];
+      const timer = setInterval(() => {
+        if (getCanaryWeight(app) !== seenWeights.at(-1)) seenWeights.push(getCanaryWeight(app));
+      }, 500);
+      const outcome = await app.release();
+      clearInterval(timer);
+
+      expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
+      expect(seenWeights.slice(0, 4)).toEqual([0, 20, 0, 20]);
+    });
+  });
+});
+
 describe('an interrupted recheck', () => {
   test('is rolled back by a cancellation', () =>
     runWithRealisticApp(getScenario('bot-404-sticks'), 1, async (app) => {

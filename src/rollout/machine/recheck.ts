@@ -6,7 +6,7 @@ import type { Reason } from '../../model/reason.ts';
 import type { Doubt, Recheck } from '../../model/recheck.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
-import type { Ms } from '../../util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { findFinishedRecheck } from './phases/recheck.ts';
 import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { enterStageByName } from './stage.ts';
@@ -25,7 +25,9 @@ export const findDoubtToRecheck = (rollout: Rollout, reason: Reason): Doubt | nu
 export const startRecheck = (rollout: Rollout, doubt: Doubt, reason: Reason, now: Ms): Rollout => {
   const recheck: Recheck = { doubt, reason, since: now, outcome: null, restoredAt: null, baseline: null };
   const rechecks = [...(rollout.rechecks ?? []), recheck];
-  return enterStageByName(dropCancellableEffects({ ...rollout, rechecks }), 'recheck', now);
+  // While the canary scales up for the promotion, it still has the last step's weight. That step is then repeated.
+  const phase = rollout.traffic.wanted.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
+  return enterStageByName(dropCancellableEffects({ ...rollout, phase, rechecks }), 'recheck', now);
 };
 
 /**
