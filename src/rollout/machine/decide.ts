@@ -47,11 +47,17 @@ import {
  *
  * The result's `open` field lists the effects that should be running. The caller starts the new ones, drops the reads
  * and timers that are gone, and feeds each result back as an event with the effect's id.
+ *
+ * Recording metric samples is costly, so a caller that also logs them can pass the `recorded` state.
  */
-export const applyRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollout => {
+export const applyRolloutEvent = (
+  rollout: Rollout,
+  event: RolloutEvent,
+  recorded: Rollout = recordRolloutEvent(rollout, event),
+): Rollout => {
   if (isTerminalPhase(rollout.phase) || isStaleEvent(rollout, event)) return rollout;
   const { now } = event;
-  let current = recordRolloutEvent(rollout, event);
+  let current = recorded;
   if (event.kind === 'lock-lost') {
     const text = `Lost the lock: ${event.how}. This run makes no further changes`;
     return enterTerminalPhase(current, 'halted', { code: 'lock-lost', text, metric: null }, now);

@@ -20,8 +20,13 @@ import { isAwaitingApproval } from './waiting.ts';
  * Builds the log lines for one event, without side effects. Changes are logged at `info` or above, and polls and
  * bookkeeping at `debug`.
  */
-export const buildEventLogEntries = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => [
-  ...describeMetricSamples(before, event),
+export const buildEventLogEntries = (
+  before: Rollout,
+  event: RolloutEvent,
+  after: Rollout,
+  recorded: Rollout = recordRolloutEvent(before, event),
+): readonly JournalEntry[] => [
+  ...describeMetricSamples(before, event, recorded),
   ...describeErrorsAndWarnings(before, event, after),
   ...describeNewWaitsForMetricData(before, event, after),
   ...describeCommandResult(before, event, after),
@@ -89,13 +94,14 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
 
 // --- analysis -----------------------------------------------------------------
 
-const describeMetricSamples = (before: Rollout, event: RolloutEvent): readonly JournalEntry[] => {
+/**
+ * Describes the state right after the samples were recorded. The same event may also start a new weight, which resets
+ * the request counts.
+ */
+const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: Rollout): readonly JournalEntry[] => {
   if (event.kind !== 'sampled') return [];
   const effect = before.open.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
-  // The log lines are built from the state right after the samples were recorded. The same event may also start a new
-  // weight, which resets the request counts.
-  const recorded = recordRolloutEvent(before, event);
   // The log lines are grouped under the phase in which the samples were taken, because a verdict on these samples may
   // already have ended that phase.
   const entries: JournalEntry[] = [];

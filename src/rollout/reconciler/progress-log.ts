@@ -19,7 +19,7 @@ const STEP_END_GRACE_MS: Ms = 5_000;
 export const createProgressLogger = (
   log: (entry: JournalEntry) => void,
   startedAt: Ms,
-): ((before: Rollout, event: RolloutEvent, after: Rollout) => void) => {
+): ((before: Rollout, event: RolloutEvent, after: Rollout, recorded?: Rollout) => void) => {
   let lastShown = { at: startedAt, text: '' };
   const warnedAt = new Map<string, Ms>();
   const isRepeatedWarning = ({ level, text, at }: JournalEntry): boolean => {
@@ -33,8 +33,8 @@ export const createProgressLogger = (
     if (entry.level !== 'debug') lastShown = entry;
     log(entry);
   };
-  return (before, event, after) => {
-    for (const entry of buildEventLogEntries(before, event, after)) {
+  return (before, event, after, recorded) => {
+    for (const entry of buildEventLogEntries(before, event, after, recorded)) {
       // After a takeover, handling a pending command may already have logged the first stage, so the same line is
       // skipped.
       if (event.kind === 'started' && entry.text === lastShown.text) continue;

@@ -2,6 +2,7 @@ import type { RolloutCommand } from '../../model/command.ts';
 import type { Effect, Rollout, RolloutEvent } from '../../model/rollout.ts';
 import { createMailbox } from '../../util/mailbox.ts';
 import { applyRolloutEvent } from '../machine/decide.ts';
+import { recordRolloutEvent } from '../machine/record.ts';
 import { isTerminalPhase } from '../machine/stage.ts';
 import type { ReconcileContext } from './context.ts';
 import { checkLockAfterSuspension, renewLeaseUntilAborted } from './lease.ts';
@@ -62,9 +63,10 @@ export async function* runReconcileLoop(
       lastEventAt = clock.now();
       const event: RolloutEvent = lossReason === null ? next : { kind: 'lock-lost', now: lastEventAt, how: lossReason };
       const before = rollout;
-      rollout = applyRolloutEvent(before, event);
+      const recorded = recordRolloutEvent(before, event);
+      rollout = applyRolloutEvent(before, event, recorded);
       // The late result of a read or timer that was aborted changes nothing, and is not logged.
-      if (rollout !== before) logEvent(before, event, rollout);
+      if (rollout !== before) logEvent(before, event, rollout, recorded);
       loopState.open = rollout.open;
       abortClosedEffects(running, rollout.open);
       for (const effect of rollout.open.filter(({ id }) => !running.has(id))) {
