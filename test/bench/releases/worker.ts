@@ -26,6 +26,11 @@ export interface BenchReleaseOutcome extends BenchReleaseTask {
 const source = process.argv[2] ?? '';
 // Commit 8f64e29 has its entry points directly in src/.
 const folder = existsSync(join(source, 'action')) ? join(source, 'action') : source;
+// That commit also asks for the proxy of every Service, which today's quick start does not grant.
+const extraRbacRules =
+  folder === source
+    ? [{ apiGroups: [''], resources: ['services/proxy'], verbs: ['get'], namespaces: ['monitoring'] }]
+    : [];
 type EntryPoint = (actionProcess?: unknown) => Promise<void>;
 
 /** Released versions export the entry points under the name of their file. */
@@ -43,7 +48,9 @@ process.on('message', async (task: BenchReleaseTask) => {
   const scenario = [...APP_SCENARIOS, ...EXPORTER_SCENARIOS].find(({ name }) => name === task.scenario);
   if (scenario === undefined) throw new Error(`no scenario ${task.scenario}`);
   await virtual.restart(task.seed);
-  const { run, seconds, harmed } = await virtual.during(() => runAppScenario(scenario, task.seed));
+  const { run, seconds, harmed } = await virtual.during(() =>
+    runAppScenario({ ...scenario, extraRbacRules }, task.seed),
+  );
   if (run.outputs['result'] === undefined) throw new Error(`${task.scenario}, seed ${task.seed}:\n${run.stdout}`);
   const { status, reasonCode, reason, steps } = JSON.parse(run.outputs['result']);
   const weight = steps.at(-1)?.weight ?? 0;

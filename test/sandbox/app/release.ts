@@ -115,6 +115,7 @@ const createPlatform = (
 const runQuickStartRelease = async (
   sandbox: Sandbox,
   app: App,
+  { extraRbacRules = [] }: Scenario,
   inputs: Readonly<Record<string, string>>,
   controls: RunControls = {},
 ): Promise<AppReleaseResult> => {
@@ -129,7 +130,9 @@ const runQuickStartRelease = async (
       ...{ deployment: 'checkout', namespace: 'shop', route: 'httproute/checkout' },
       ...{ weights: '5, 10, 20, 50, 80', interval: '60s', comment: 'false', 'commit-status': 'false' },
       ...{ prometheus: 'service://monitoring/prometheus:9090', metrics: '- preset: auto' },
-      kubeconfig: sandbox.cluster.kubeconfig(sandbox.cluster.token('canary-rollout', QUICK_START_RBAC_RULES)),
+      kubeconfig: sandbox.cluster.kubeconfig(
+        sandbox.cluster.token('canary-rollout', [...QUICK_START_RBAC_RULES, ...extraRbacRules]),
+      ),
       ...inputs,
     },
   });
@@ -198,7 +201,7 @@ export const runWithRealisticApp = <Value>(
     body({
       sandbox,
       release: (inputs, controls) =>
-        runQuickStartRelease(sandbox, app, { image, ...scenario.inputs, ...inputs }, controls),
+        runQuickStartRelease(sandbox, app, scenario, { image, ...scenario.inputs, ...inputs }, controls),
     }),
   );
 };

@@ -1,3 +1,4 @@
+import type { RbacRule } from '../cluster/access.ts';
 import type { Sessions } from './sessions.ts';
 
 export interface Route {
@@ -119,4 +120,6 @@ export interface Scenario {
   /** Set for a service's second release: how the new version of its first, promoted release behaved. */
   readonly earlierRelease?: Pick<Scenario, 'change'>;
   readonly inputs?: Readonly<Record<string, string>>;
+  /** RBAC permissions beyond those of the quick start. */
+  readonly extraRbacRules?: readonly RbacRule[];
 }
