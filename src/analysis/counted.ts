@@ -4,7 +4,7 @@ import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
 import { hasStageFlag } from '../model/stage-flags.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
-import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
 import { isVersionWithoutUsers, withoutDuplicateScrapes } from './comparison/baseline.ts';
 import {
   compareCanaryAndStableScrapes,
@@ -16,20 +16,21 @@ import { type EvidenceSpec, getMetricCalibration } from './comparison/verdict.ts
 import {
   type CountingOptions,
   countVersionRequests,
-  findStableUpdateWindow,
   type PollCounts,
   sumScrapedRequestsAndFailures,
 } from './counting/counting.ts';
 import { countScrapesPerPod } from './counting/direct-scrape.ts';
 import type { CountingGap } from './counting/increments.ts';
+import { mayCanaryHaveNoRequests } from './counting/low-traffic.ts';
 import { buildNewSeriesOptions, buildUpdatedStableSeriesOptions, withAppPodNames } from './counting/new-series.ts';
 import { findNonCounterSelectorKey } from './counting/no-counter.ts';
+import { findStableUpdateWindow } from './counting/stable-update.ts';
 import { countStepTraffic } from './counting/step-traffic.ts';
+import { recordRequestsForTrafficShare, updateObservedTrafficShare } from './counting/traffic-share.ts';
 import {
   describeUnusableSample,
   getVersionUnderTest,
   markMetricWithoutData,
-  NO_PENDING_SHARE,
   type SampleLookup,
   withoutEvidence,
 } from './metric-state.ts';
@@ -316,64 +317,6 @@ const isStepWeightStillApplied = ({ phase, stage }: Rollout): boolean =>
 
 const getStepStartTime = (rollout: Rollout): Ms => rollout.steps.at(-1)?.startedAt ?? rollout.stage.since;
 
-// The following functions count the requests from which a step's observed traffic share is computed.
-
-const NO_TIME: Readonly<Record<VersionRole, Ms>> = { stable: 0, canary: 0 };
-
-/** Returns how long a version's pods were counted, averaged over the pods. */
-const computeMeanScrapedMsPerPod = (verifiedReadings: readonly ScrapeReading[], pods: number): Ms => {
-  const spans = new Map<string | null, readonly [from: Ms, to: Ms]>();
-  for (const { pod, from, to } of verifiedReadings) {
-    const [first, last] = spans.get(pod) ?? [from, to];
-    spans.set(pod, [Math.min(first, from), Math.max(last, to)]);
-  }
-  return [...spans.values()].reduce((totalMs, [from, to]) => totalMs + to - from, 0) / Math.max(1, pods);
-};
-
-/**
- * Adds the pending requests to the canary's observed traffic share, which needs both versions counted over the same
- * time. While one version's counts have a gap, the requests stay pending. They are discarded if the gap can never be
- * filled.
- */
-const updateObservedTrafficShare = (metric: MetricState, gaps: readonly CountingGap[]): MetricState => {
-  const { share, shareScrapes, shareMs, unshared } = metric;
-  const { ms = NO_TIME } = unshared;
-  if (gaps.includes('lost')) return { ...metric, unshared: NO_PENDING_SHARE };
-  if (gaps.includes('open')) return metric;
-  return {
-    ...metric,
-    share: { stable: share.stable + unshared.stable, canary: share.canary + unshared.canary },
-    shareScrapes: shareScrapes + unshared.scrapes,
-    shareMs: shareMs && { stable: shareMs.stable + ms.stable, canary: shareMs.canary + ms.canary },
-    unshared: NO_PENDING_SHARE,
-  };
-};
-
-/**
- * Records one version's requests and scrapes, from which the observed traffic share is computed. Pods are scraped at
- * different moments, so scrapes are counted per pod and not by distinct timestamps.
- */
-const recordRequestsForTrafficShare = (
-  { unshared, quietScrapes }: MetricState,
-  version: VersionRole,
-  verifiedReadings: readonly ScrapeReading[],
-  pods: number,
-  scrapesByPod: readonly number[],
-): Pick<MetricState, 'unshared' | 'quietScrapes'> => {
-  const { requests } = sumScrapedRequestsAndFailures(verifiedReadings);
-  const { ms = NO_TIME } = unshared;
-  const pendingShare = {
-    ...unshared,
-    [version]: unshared[version] + requests,
-    ms: { ...ms, [version]: ms[version] + computeMeanScrapedMsPerPod(verifiedReadings, pods) },
-  };
-  if (version === 'stable' || verifiedReadings.length === 0) return { unshared: pendingShare, quietScrapes };
-  return {
-    unshared: { ...pendingShare, scrapes: unshared.scrapes + Math.max(...scrapesByPod) },
-    quietScrapes: requests > 0 ? 0 : quietScrapes + Math.min(...scrapesByPod),
-  };
-};
-
 /**
  * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is not the
  * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped if it may
@@ -406,54 +349,4 @@ const buildTimeBucketCountingOptions = (
     ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.judgement.ignoreFirstMs),
     bornAfter: undefined,
   };
-};
-
-// The following functions handle low traffic. Most services have too little of it to reach `min-requests` in their
-// first steps.
-
-/**
- * A step only waits for `min-requests` if it expects this multiple of them. A step that expects exactly `min-requests`
- * would fall short half of the time.
- */
-const MIN_REQUESTS_MARGIN = 1.25;
-
-/**
- * Estimates the requests per millisecond to both versions, from this step or else from stable's history. Returns null
- * if the rate is not known yet.
- */
-const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, shareMs }: MetricState): number | null => {
-  if (shareMs === undefined || shareMs.stable === 0) {
-    const { history } = getMetricCalibration(plan.judgement, name);
-    return history === null ? null : history.requestsPerSecond / 1000;
-  }
-  const [stable, canary] = [share.stable / shareMs.stable, share.canary / Math.max(1, shareMs.canary)];
-  const stableShare = 1 - traffic.wanted.canary / ALL_TRAFFIC;
-  // A hanging canary counts no requests, so the total is also extrapolated from stable's rate.
-  return Math.max(stable + canary, stableShare > 0 ? stable / stableShare : 0);
-};
-
-/** With `sticky`, only new clients reach the canary. A service with few clients may have none in a step. */
-const isCanaryTrafficUnpredictable = ({ plan }: Rollout, { subject }: MetricState): boolean =>
-  plan.target.sticky !== undefined && plan.judgement.carriesOver === true && subject === 'canary';
-
-/** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
-export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
-  const { judgement, steps } = rollout.plan;
-  const step = steps[Math.min(rollout.step, rollout.steps.length - 1)];
-  const rate =
-    judgement.carriesOver === true && metric.subject === 'canary' ? estimateTotalRequestRate(rollout, metric) : null;
-  if (step === undefined || step.weight === 0) return false;
-  if (isCanaryTrafficUnpredictable(rollout, metric)) return true;
-  if (rate === null) return false;
-  return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MIN_REQUESTS_MARGIN * judgement.minRequests;
-};
-
-/** True if the canary may plausibly have had no request yet. Its series only appears with the first request. */
-const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): boolean => {
-  if (metric.total.canary.requests > 0) return false;
-  // With `route: selector`, a separate check limits how long the canary may go without requests.
-  if (rollout.plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(rollout, metric)) return true;
-  if (!isLowTrafficStep(rollout, metric)) return false;
-  const weightedMs = rollout.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
-  return (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs < rollout.plan.judgement.minRequests;
 };

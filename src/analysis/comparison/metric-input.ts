@@ -8,7 +8,7 @@ import {
 } from '../../model/readings.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { isPresetCheckEnabled } from '../../model/signals.ts';
-import { isLowTrafficStep } from '../counted.ts';
+import { isLowTrafficStep } from '../counting/low-traffic.ts';
 import { assessSymptom } from '../recheck/doubt.ts';
 import { countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';

@@ -16,22 +16,18 @@ import {
   ZERO_COUNTS,
 } from './evidence.ts';
 import { computeMeanLatencyScore } from './latency-profiles.ts';
+import type { AnalysisContext, EvidenceSpec, MetricInput, ScoredMetric, ScoredSignal } from './scored-metric.ts';
 import { listSignalWeights } from './signal-evidence.ts';
 import { classifySlowdown, hasOnlyMeanLatency, type SlowdownState } from './slowdown.ts';
 import {
-  type AnalysisContext,
   buildBothUnhealthyVerdict,
   buildFailedVerdict,
   buildHeldVerdict,
   buildObviousFailureVerdict,
   buildPassOrPendingVerdict,
-  type EvidenceSpec,
-  type MetricInput,
-  type ScoredMetric,
-  type ScoredSignal,
 } from './verdict-text.ts';
 
-export type { AnalysisContext, EvidenceSpec, MetricInput } from './verdict-text.ts';
+export type { AnalysisContext, EvidenceSpec, MetricInput } from './scored-metric.ts';
 export { formatEvidenceScore } from './verdict-text.ts';
 
 /** The canary needs at least this many failed requests before it can be rolled back. */
