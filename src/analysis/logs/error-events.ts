@@ -17,7 +17,8 @@ const LEVEL_NAMES =
 const BARE_LEVEL_PATTERN = new RegExp(
   `\\b(${LEVEL_NAMES.toUpperCase()}|INF|WRN|DBG)\\b|(?:^|[[\\t:])(${LEVEL_NAMES})[\\]\\t:]`,
 );
-const ERROR_LEVEL_PATTERN = /^(?:err|fail|severe|crit|alert|emerg|fatal|d?panic|[56]0$)/i;
+/** Errors have the numbers 50 and 60 in pino and bunyan, and 400 to 600 in Monolog. */
+const ERROR_LEVEL_PATTERN = /^(?:err|fail|severe|crit|alert|emerg|fatal|d?panic|(?:[56]0|[456]00|550)$)/i;
 /** Matches the prefix of klog and glog, whose first letter is the level. */
 const KLOG_PREFIX_PATTERN = /^([IWEF])\d{4} /;
 /** Matches a line that names an exception or a crash, as language runtimes print it without a log level. */
@@ -46,6 +47,12 @@ export interface ErrorEvent extends LogLine {
   readonly lines: number;
 }
 
+/** A long line keeps its level field, because a JSON logger may write the level after the message. */
+const shortenLogLine = (text: string): string =>
+  text.length <= MAX_LINE_LENGTH
+    ? text
+    : `${text.slice(0, MAX_LINE_LENGTH)}${LEVEL_FIELD_PATTERN.exec(text)?.[0] ?? ''}`;
+
 export const parseLogLines = (log: string): readonly LogLine[] => {
   const lines = log.split(/\r?\n/);
   if (lines.at(-1) === '') lines.pop();
@@ -53,7 +60,7 @@ export const parseLogLines = (log: string): readonly LogLine[] => {
     const [prefix = '', seconds, fraction, zone] = TIMESTAMP_PATTERN.exec(line) ?? [];
     return {
       at: prefix === '' ? 0 : Math.max(0, Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000 || 0),
-      text: line.slice(prefix.length, prefix.length + MAX_LINE_LENGTH).replace(ANSI_COLOUR_CODES, ''),
+      text: shortenLogLine(line.slice(prefix.length)).replace(ANSI_COLOUR_CODES, ''),
     };
   });
 };

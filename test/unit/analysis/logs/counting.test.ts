@@ -88,6 +88,12 @@ test.each([
   ['Authorization: Token abc123', 'Authorization: ***'],
   ['map[Authorization:[Basic YWRt] Host:[a]]', 'map[Authorization:[***] Host:[a]]'],
   ['{"X-Api-Key":["abc123"]}', '{"X-Api-Key":[***]}'],
+  ['dial shop:hunter2@tcp(db:3306)/x', 'dial shop:***@tcp(db:3306)/x'],
+  ['postgres://shop:ab/cd@db/x', 'postgres://***@db/x'],
+  ['http://shop:8080/@ann needs shop:1.2@sha256:ab', 'http://shop:8080/@ann needs shop:1.2@sha256:ab'],
+  ['DB_PASS=hunter2 bypass=true', 'DB_PASS=*** bypass=true'],
+  ['{"password":  "ab\\"cd"}', '{"password":  ***}'],
+  ['GET /maps?key=0123abcd', 'GET /maps?key=***'],
   ['Cookie: theme=dark; sessionid=abc123', 'Cookie: ***'],
   ['{"password"=>"hunter22"}', '{"password"=>***}'],
 ])('shows the log line %j as %j', (line, shown) => expect(hideSecretsInLogLine(line)).toBe(shown));

@@ -7,6 +7,7 @@ describe('detection of error lines in pod logs', () => {
   test.each([
     '{"level":"error","msg":"no route"}',
     '{"level":50,"msg":"no route"}',
+    '{"message":"no route","level":400,"level_name":"ERROR"}',
     '{"log.level": "ERROR", "message": "no route"}',
     'time=2026-01-02T10:00:00Z level=ERROR msg="no route"',
     '2026-01-02 10:00:00.123 ERROR 1 --- [nio-8080] c.a.Shop : no route',
@@ -18,6 +19,10 @@ describe('detection of error lines in pod logs', () => {
     "TypeError: Cannot read properties of undefined (reading 'id')",
     'java.lang.NullPointerException',
   ])('recognises an error line: %j', (line) => expect(groupCanaryLogErrors([line], [])).toHaveLength(1));
+
+  test('finds the level after a very long message', () => {
+    expect(groupCanaryLogErrors([JSON.stringify({ msg: 'x'.repeat(3_000), level: 'error' })], [])).toHaveLength(1);
+  });
 
   test.each([
     '{"level":"info","msg":"ERROR rate is fine","error":null}',
