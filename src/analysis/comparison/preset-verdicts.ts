@@ -5,12 +5,13 @@ import type { RouteCounts } from '../../model/readings.ts';
 import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../model/rollout.ts';
 import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../../model/signals.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
+import type { Ms } from '../../util/units.ts';
 import { checkSharedDegradation } from '../recheck/overload.ts';
 import { countAllRequests, countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { usesStableBaseline } from './baseline.ts';
 import { getCurrentDispersion } from './metric-input.ts';
 import { findWorstRoute } from './route-errors.ts';
-import { findCanaryIdlePeriod } from './unanswered.ts';
+import { type CanaryIdlePeriod, findCanaryIdlePeriod } from './unanswered.ts';
 import type { EvidenceSpec } from './verdict.ts';
 import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
 
@@ -57,17 +58,33 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
     : { kind: 'pending', odds: null, explanation };
 };
 
-const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, step }, signals, metric: { traffic, isPartial } }) => {
+/** With `sticky`, an idle canary may always rise to this weight of 20%. */
+const MAX_STICKY_IDLE_WEIGHT = 2_000;
+/** Metrics do not show the number of clients, so each is assumed to send one request in this time. */
+const BUSY_CLIENT_REQUEST_INTERVAL_MS: Ms = 1_000;
+/** A canary that should have got this many clients has none by chance in less than 1 of 100 releases. */
+const MIN_EXPECTED_CLIENTS = 5;
+
+/** True if chance can explain why no sticky client has reached the canary, and a later step can split them again. */
+const canIdleCanaryMoveOn = ({ steps }: Rollout['plan'], index: number, { due }: CanaryIdlePeriod): boolean => {
+  const step = steps[index];
+  if (step === undefined || index === steps.length - 1) return false;
+  const expectedClients = (due * BUSY_CLIENT_REQUEST_INTERVAL_MS) / step.intervalMs;
+  return step.weight < MAX_STICKY_IDLE_WEIGHT || expectedClients < MIN_EXPECTED_CLIENTS;
+};
+
+const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals, metric: { traffic, isPartial } }) => {
   const isApplicable = traffic !== undefined && isPartial !== true && isPresetCheckEnabled(signals, 'unanswered');
   const silence = isApplicable ? findCanaryIdlePeriod(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
   // With sticky sessions, only new clients reach the canary. At a low weight it can be idle for long without hanging.
   if (plan.target.sticky !== undefined) {
-    if (step < plan.steps.length - 1) return null;
+    const step = steps.length - 1;
+    if (canIdleCanaryMoveOn(plan, step, silence)) return null;
     const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
-    const lastStepMs = traffic?.steps.find((entry) => entry.step === step)?.ms ?? 0;
-    return Math.min(silence.ms, lastStepMs) < plan.timings.noDataMs
+    const stepMs = traffic?.steps.find((entry) => entry.step === step)?.ms ?? 0;
+    return Math.min(silence.ms, stepMs) < plan.timings.noDataMs
       ? { kind: 'held', odds: null, explanation: idleText }
       : buildFailedPresetCheckVerdict('no-users', idleText);
   }
