@@ -94,6 +94,38 @@ describe('a finding that may have another cause', () => {
   });
 });
 
+test('rolls back an overload from which the dependency needs 90s to recover', async () => {
+  let overloadedAt = Number.NEGATIVE_INFINITY;
+  const scenario = getScenario('equal', {
+    exporter: 'traefik',
+    change: (_, { newShare, age, random }) => {
+      if (newShare >= 0.2) overloadedAt = age;
+      return age - overloadedAt < 90 && random() < 0.3 ? { code: 500 } : null;
+    },
+  });
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({
+    status: 'rolled-back',
+    weight: 20,
+  });
+});
+
+test.each([
+  ['hangs-50%', 100, { reasonCode: 'metric-failed', weight: 20 }],
+  ['bot-404-sticks', 100, { status: 'promoted' }],
+  ['bot-404-sticks', 600, { reasonCode: 'metric-failed', reason: expect.stringContaining('got no data') }],
+])('a recheck of %s waits for data if Prometheus is down for %is', (name, seconds, expected) =>
+  runWithRealisticApp(getScenario(name), 1, async ({ sandbox: { prometheus }, release }) => {
+    const { signal, onLine } = signalDuringRecheck();
+    signal.addEventListener('abort', () => {
+      prometheus.faults.push({ answer: { kind: 'status', code: 503 } });
+      setTimeout(() => prometheus.faults.pop(), seconds * 1_000);
+    });
+
+    expect(parseResultWithLastWeight(await release({}, { onLine }))).toMatchObject(expected);
+  }),
+);
+
 describe('a finding while the canary scales up', () => {
   test.each([
     ['the next step', '20, 80'],

@@ -53,7 +53,7 @@ export const canRecheck = ({ plan, traffic, committedAt, checks, rechecks = [] }
   rechecks.length < MAX_RECHECKS;
 
 /**
- * Returns the longest time that a recheck observes the service. Three scrape intervals hold two whole ones for each
+ * Returns the length of the period that a recheck decides on. Three scrape intervals hold two whole ones for each
  * scrape target.
  */
 export const getRecheckDurationMs = ({ steps, timings }: Rollout['plan']): Ms =>

@@ -3,6 +3,7 @@ import type { Doubt, Recheck } from '../../model/recheck.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
 import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';
+import { MAX_DEGRADED_HOLD_MS } from './overload.ts';
 import {
   computeObservedMs,
   computeServiceRequestRate,
@@ -27,6 +28,10 @@ const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, obs
   return score(countSymptom(counts, doubt), countAllRequests(counts));
 };
 
+/** Returns the longest time from a confirmed weight of 0 to the outcome. */
+export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
+  Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan)) + plan.timings.noDataMs;
+
 /**
  * Returns the outcome of a recheck whose weight of 0 has been in effect since `since`, or null while it must go on. A
  * symptom only counts as continued at the end of the recheck, because a service may need time to recover.
@@ -50,9 +55,16 @@ export const findRecheckOutcome = (
   if (score <= -MIN_LOG_ODDS_STOPPED) return stopped;
   if (now - since < durationMs) return null;
   const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
+  if (lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
+  // An overloaded dependency may need minutes to work off its backlog.
+  const endsAt = since + Math.max(durationMs, doubt.signal === 'overload' ? MAX_DEGRADED_HOLD_MS : 0);
+  if (now < endsAt) return null;
+  const lastScrapeAt = metric.recent?.readings.stable.at(-1)?.to ?? 0;
+  const hasData = computeObservedMs(metric, since, counterMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
+  if (!hasData) return now < endsAt + plan.timings.noDataMs ? null : { outcome: 'no-data', baseline: null };
   // The request rate also drifts by itself, so it must clearly recover to count against the canary.
   const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
-  if (score < minScore || lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
+  if (score < minScore) return stopped;
   const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   const ms = countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since));
   return { outcome: 'continued', baseline: { counts, ms } };

@@ -16,7 +16,7 @@ import { canRecheck, getLastRecheckEnd, isSymptomExplained } from './doubt.ts';
 import { toStreamCountName } from './symptom.ts';
 
 /** If the weight cannot be changed for a recheck, it is held for at most this long while both versions are degraded. */
-const MAX_DEGRADED_HOLD_MS: Ms = 4 * 60_000;
+export const MAX_DEGRADED_HOLD_MS: Ms = 4 * 60_000;
 /**
  * The share of failed or slow requests counts as degraded above `times` multiplied by stable's usual share. It must
  * also exceed that usual share by `failed` for failed requests, or by `slow` for slow requests.

@@ -72,12 +72,16 @@ const describeDismissedFinding = ({ outcome, reason }: Recheck): string =>
     ? `${reason.text}. This continued at weight 0, so the likely cause is a client, a change in traffic or an outside incident. The rollout went on`
     : `${reason.text}. The service recovered at weight 0. The weight was restored to see whether the new version was the cause`;
 
-/** Rolls back if the recheck confirmed its finding. Otherwise restores the weight, and starts the step again. */
+/** Restores the weight and starts the step again if the recheck dismissed its finding. Otherwise rolls back. */
 export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   const recheck = findFinishedRecheck(rollout, now);
   if (recheck === null) return rollout;
   const earlierRechecks = rollout.rechecks?.slice(0, -1) ?? [];
   const finished = { ...rollout, rechecks: [...earlierRechecks, recheck] };
+  if (recheck.outcome === 'no-data') {
+    const text = `${recheck.reason.text}. A recheck at weight 0 got no data, so another cause is possible`;
+    return rollBackOrHalt(finished, { ...recheck.reason, text }, now);
+  }
   if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1)))
     return rollBackOrHalt(finished, { ...recheck.reason, text: describeConfirmedFinding(recheck) }, now);
 

@@ -1,5 +1,4 @@
-import { getRecheckDurationMs } from '../../../analysis/recheck/doubt.ts';
-import { findRecheckOutcome } from '../../../analysis/recheck/outcome.ts';
+import { findRecheckOutcome, getRecheckTimeoutMs } from '../../../analysis/recheck/outcome.ts';
 import type { Recheck } from '../../../model/recheck.ts';
 import type { Rollout } from '../../../model/rollout.ts';
 import type { Ms } from '../../../util/units.ts';
@@ -24,5 +23,5 @@ export const recheckStage = defineStage('recheck', 'weight-not-confirmed', {
   },
   // With `route: replicas`, the weight is 0 once the canary's pods have terminated.
   deadlineMs: (plan) =>
-    (plan.abilities.unit === 'pods' ? plan.timings.readyMs : plan.timings.verifyMs) + getRecheckDurationMs(plan),
+    (plan.abilities.unit === 'pods' ? plan.timings.readyMs : plan.timings.verifyMs) + getRecheckTimeoutMs(plan),
 });
