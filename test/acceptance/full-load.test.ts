@@ -15,6 +15,15 @@ test.each(['fails-at-full-load', 'fails-at-full-load-traefik'])('rolls back %s, 
   }),
 );
 
+test.each(['1m', '20m'])('healthy steps of %s do not hide a slowdown at full load', async (interval) => {
+  const scenario = getScenario('3x-slower-at-full-load', {
+    exporter: 'istio',
+    inputs: { interval, weights: '50, 80' },
+  });
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).reasonCode).toBe('metric-failed');
+});
+
 test('promotes a good release if an incident begins with the full load', async () => {
   let hasBegun = false;
   const scenario = getScenario('equal', {

@@ -41,6 +41,16 @@ const HALF_LIFE_MS: Ms = 15_000;
  */
 const MIN_ROUTE_REQUESTS = 5;
 
+/** The `warm` profile forgets slowly, so that a long healthy step cannot hide a slowdown at a later weight. */
+const WARM_HALF_LIFE_MS: Ms = 120_000;
+/** It keeps at least this many requests, because a slow tail needs them all. */
+const MIN_WARM_REQUESTS_KEPT = 2_000;
+
+const decayWarmProfile = (warm: RouteCounts, elapsedMs: Ms): RouteCounts => {
+  const minFactor = MIN_WARM_REQUESTS_KEPT / sumCountsOverHttpRoutes(warm, REQUESTS_KEY);
+  return minFactor >= 1 ? warm : scaleRouteCounts(warm, Math.max(minFactor, 0.5 ** (elapsedMs / WARM_HALF_LIFE_MS)));
+};
+
 const NO_PROFILES: LatencyProfiles = { recent: {}, at: 0, started: {}, warm: {} };
 
 interface LatencyMoments {
@@ -151,7 +161,8 @@ export const updateLatencyProfiles = (
   pairs.reduce((profiles, { subject, reference, to, warmth }) => {
     const { recent, at, started, warm, cold = {}, overdue = {}, meanLogOdds = {} } = profiles;
     const profile = buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history);
-    const decayed = scaleRouteCounts(recent, 0.5 ** (Math.max(0, to - at) / HALF_LIFE_MS));
+    const elapsedMs = Math.max(0, to - at);
+    const decayed = scaleRouteCounts(recent, 0.5 ** (elapsedMs / HALF_LIFE_MS));
     const addProfileIf = (counts: RouteCounts, ...warmths: readonly ReadingPair['warmth'][]): RouteCounts =>
       warmths.includes(warmth) ? addRouteCounts([counts, profile]) : counts;
     return {
@@ -160,7 +171,7 @@ export const updateLatencyProfiles = (
       cold: addProfileIf(cold, 'cold'),
       started: addProfileIf(started, 'started', 'overdue', 'warm'),
       overdue: addProfileIf(overdue, 'overdue'),
-      warm: addProfileIf(warm, 'warm'),
+      warm: addProfileIf(decayWarmProfile(warm, elapsedMs), 'warm'),
       meanLogOdds: addRouteCounts([meanLogOdds, scoreMeanLatencyByRoute(profile, history)]),
     };
   }, before ?? NO_PROFILES);

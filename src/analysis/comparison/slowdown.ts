@@ -49,7 +49,12 @@ export type Slowdown =
  */
 export type SlowdownState =
   | { readonly kind: 'none' }
-  | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
+  | {
+      readonly kind: 'warming' | 'lasting';
+      readonly slowdown: Slowdown;
+      /** True if the pods had less than the default time to warm up. */
+      readonly isWarmUpCutShort?: boolean;
+    };
 
 /**
  * Returns the milliseconds per histogram unit, or null if neither `unit` nor the metric name reveals the unit.
@@ -72,6 +77,8 @@ interface SlowdownThreshold {
   /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
   readonly needsSignificance: boolean;
   readonly repairedShares: RepairedShares;
+  /** The time that any repaired request may take, in the histogram's unit. */
+  readonly repairedLatency: number;
 }
 
 /** For each route that the canary repairs, the share of its requests that only stable fails. */
@@ -85,6 +92,8 @@ interface MeanLatencyComparison {
   readonly reference: number;
   /** The variance of the difference between the two mean latencies. */
   readonly variance: number;
+  /** The part of a higher mean that repaired requests can explain. */
+  readonly allowance?: number;
 }
 
 const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
@@ -120,6 +129,7 @@ const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLa
     requests,
     subject: computeWeightedMean((route) => route.subject),
     reference: computeWeightedMean((route) => route.reference),
+    allowance: computeWeightedMean((route) => route.allowance ?? 0),
     variance,
   };
 };
@@ -135,18 +145,41 @@ export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison 
   return routes.length === 0 ? null : combineRouteLatencies(routes);
 };
 
+/** A request that stable failed may take a second on the canary, or this multiple of stable's mean if that is longer. */
+const MAX_REPAIRED_LATENCY = { ms: 1_000, factor: 10 } as const;
+/** If stable fails this share of a route, its mean there says nothing about how long a success takes. */
+const MIN_SHARE_OF_BROKEN_ROUTE = 0.5;
+
+/** Returns how much a route's mean may rise because the canary does the work for requests that stable fails. */
+const computeRepairAllowance = (
+  { route, reference }: MeanLatencyComparison,
+  { repairedShares, repairedLatency }: SlowdownThreshold,
+): number => (repairedShares.get(route) ?? 0) * Math.max(repairedLatency, MAX_REPAIRED_LATENCY.factor * reference);
+
+/** True if clearly more requests exceed some bound than stable's slow ones and the repaired ones together. */
+const hasSlowedUnrepairedRequests = (profile: RouteCounts, repairedShares: RepairedShares): boolean =>
+  listReferenceLatencyBounds(profile).some((bound) => {
+    const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+    const allowed = 1.2 * countReferenceMisses(profile, bound, repairedShares) + 1;
+    return scorePoissonExcess(slowRequests, allowed) >= SIGNIFICANCE_LIMITS.tail;
+  });
+
 const findMeanLatencySlowdown = (
   profile: RouteCounts,
-  { factor, minIncrease, needsSignificance, repairedShares }: SlowdownThreshold,
+  threshold: SlowdownThreshold,
   byRoute: boolean,
 ): Slowdown | null => {
-  // Stable's mean on a route that it fails says nothing about how long a successful response takes.
-  const routes = listRouteMeanLatencies(profile).filter(({ route }) => !repairedShares.has(route));
-  const isSlower = ({ requests, subject, reference, variance }: MeanLatencyComparison): boolean => {
+  const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, repairedShares);
+  const routes = listRouteMeanLatencies(profile)
+    .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
+    .map((route) => ({ ...route, allowance: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
+  const isSlower = ({ requests, subject, reference, variance, allowance = 0 }: MeanLatencyComparison): boolean => {
     const minDifference = Math.max(minIncrease, (factor - 1) * reference);
-    const lowerConfidenceBound = subject - reference - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
+    const increase = subject - reference - allowance;
+    const lowerConfidenceBound = increase - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
     return (
-      subject - reference >= minDifference &&
+      increase >= minDifference &&
       (!needsSignificance || (requests >= MIN_SLOWDOWN_REQUESTS && lowerConfidenceBound >= minDifference / 2))
     );
   };
@@ -214,7 +247,8 @@ const findSlowdownAboveBound = (
 const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShares): SlowdownThreshold => {
   const ms = getMsPerHistogramUnit(spec);
   const minIncrease = ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms;
-  return { factor: RELEVANT_SLOWDOWN.factor, minIncrease, needsSignificance: true, repairedShares };
+  const repairedLatency = ms === null ? 0 : MAX_REPAIRED_LATENCY.ms / ms;
+  return { factor: RELEVANT_SLOWDOWN.factor, minIncrease, needsSignificance: true, repairedShares, repairedLatency };
 };
 
 const findMeanOrTailSlowdown = (
@@ -287,8 +321,9 @@ export const classifySlowdown = (
       ? null
       : findMeanOrTailSlowdown(spec, started, { ...relevant, factor: RELEVANT_SLOWDOWN.gross });
   const overdueSlowdown = hasStayedAsSlow(cold, overdue) ? findRelevantSlowdown(overdue) : null;
-  const lastingSlowdown = findRelevantSlowdown(warm) ?? overdueSlowdown ?? severeSlowdown;
+  const lastingSlowdown = findRelevantSlowdown(warm) ?? severeSlowdown;
   if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
+  if (overdueSlowdown !== null) return { kind: 'lasting', slowdown: overdueSlowdown, isWarmUpCutShort: true };
   const slowdown =
     findRelevantSlowdown(recent) ??
     (findRelevantSlowdown(recent, false) === null ? null : findRelevantSlowdown(started));

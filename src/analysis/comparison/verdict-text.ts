@@ -160,6 +160,11 @@ const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): st
     ? ''
     : `. Mean latency${formatMeanLatencies(metric, context)}`;
 
+const describeShortWarmUp = ({ slowdown }: ScoredMetric): string =>
+  slowdown?.kind === 'lasting' && slowdown.isWarmUpCutShort === true
+    ? ". The last release's pods were fast by now. If this version needs a longer warm-up, set `ignore-first`"
+    : '';
+
 // --- Verdicts ---------------------------------------------------------------------
 
 export const buildFailedVerdict = (
@@ -172,7 +177,7 @@ export const buildFailedVerdict = (
   const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}`;
   if (signal !== null)
     return { kind: 'failed', odds, explanation: finding, cause: signal.cause, ...pickDoubt(signal.assessment) };
-  const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`;
+  const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}${describeShortWarmUp(metric)}`;
   return { kind: 'failed', odds, explanation, ...pickDoubt(metric.assessment) };
 };
 

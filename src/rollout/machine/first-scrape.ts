@@ -40,13 +40,23 @@ export const describeMissingData = (rollout: Rollout): string | null =>
   describeProviderDataWait(rollout) ??
   describeMissingStableRequests(rollout);
 
+/** True if the requests at full load alone give evidence for some rate of errors or slowness above stable's. */
+const looksWorseAtFullLoad = ({ plan }: Rollout, { subject, streams }: MetricState): boolean =>
+  subject === 'canary' &&
+  streams
+    .flatMap(({ evidence }) => evidence.starts)
+    .some(({ step, logs }) => step === plan.steps.length && Math.max(...logs) >= Math.log(plan.judgement.holdOdds));
+
 /**
  * True if the version under test has been analysed on enough requests at this weight, in scrapes that reach `returnMs`
  * into it. With little traffic, it is enough that a whole scrape interval has been read since then.
  */
-const wasScrapedAtWeight = (rollout: Rollout, { recent, sampledAt, streams }: MetricState, verifiedAt: Ms): boolean => {
+const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: Ms): boolean => {
+  const { recent, sampledAt, streams } = metric;
   const { returnMs, counterMs } = rollout.plan.timings;
   const dueAt = verifiedAt + returnMs;
+  // The first scrapes still hold requests of the last step, which make a fault look smaller than it is.
+  if (looksWorseAtFullLoad(rollout, metric)) return (sampledAt ?? 0) >= verifiedAt + 2 * counterMs;
   if ((sampledAt ?? 0) >= dueAt + counterMs) return true;
   const subject = getVersionUnderTest(rollout);
   const readings = recent?.readings[subject] ?? [];

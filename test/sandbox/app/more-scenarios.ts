@@ -65,6 +65,16 @@ export const MORE_SCENARIOS: readonly Scenario[] = [
   buildBadRelease('hangs-50%-second-release', hangHalf, { earlierRelease: {} }),
   buildBadRelease('fails-at-full-load', failAtFullLoad),
   buildBadRelease('fails-at-full-load-traefik', failAtFullLoad, { exporter: 'traefik' }),
+  buildBadRelease(
+    '3x-slower-at-full-load',
+    injectFault((_, { newShare }) => newShare > 0.9, slowDownBy(3)),
+    { rps: 20 },
+  ),
+  buildBadRelease(
+    '2x-slower-with-a-small-fix',
+    combineChanges(beTwiceAsSlow, (_, { random }) => (random() < 0.05 ? { code: 500 } : null)),
+    { exporter: 'traefik' },
+  ),
   buildBadRelease('2x-slower-second-release', beTwiceAsSlow, { earlierRelease: {} }),
   buildBadRelease(
     'throttled-from-50%',

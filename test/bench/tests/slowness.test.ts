@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { getScenario } from '../../acceptance/realistic-scenarios.ts';
+import { runAnalysedRelease } from '../judgement/app/release.ts';
+
+test.each([
+  ['2x-slower-with-a-small-fix', 'traefik: latency'],
+  ['fixes-a-fast-failing-route', undefined],
+])('without a route label, %s fails the metric %s', async (name, metric) => {
+  const { reason } = await runAnalysedRelease(getScenario(name, { exporter: 'traefik' }), 1);
+
+  expect(reason?.metric).toBe(metric);
+});
+
+test("advises `ignore-first` if the last release's warm-up cut this one short", async () => {
+  const { reason } = await runAnalysedRelease(getScenario('2x-slower-second-release'), 1);
+
+  expect(reason?.text).toContain('`ignore-first`');
+});
