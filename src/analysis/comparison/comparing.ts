@@ -31,8 +31,12 @@ const NO_RECENT_READINGS: RecentReadings = {
  * Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. A recheck
  * needs all of its scrapes.
  */
-const getScrapeRetentionMs = ({ plan, stage }: Rollout): Ms =>
-  Math.max(45_000, 4 * plan.timings.counterMs, hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan) : 0);
+const getScrapeRetentionMs = ({ plan, stage, rechecks }: Rollout): Ms =>
+  Math.max(
+    45_000,
+    4 * plan.timings.counterMs,
+    hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan, rechecks?.at(-1)?.doubt) : 0,
+  );
 
 /**
  * Returns the metric state without its provisional evidence, which was computed before all pods of the other version

@@ -6,12 +6,13 @@ import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../m
 import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../../model/signals.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
+import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
 import { checkSharedDegradation } from '../recheck/overload.ts';
 import { countAllRequests, countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { usesStableBaseline } from './baseline.ts';
 import { getCurrentDispersion } from './metric-input.ts';
 import { findWorstRoute } from './route-errors.ts';
-import { type CanaryIdlePeriod, findCanaryIdlePeriod } from './unanswered.ts';
+import { type CanaryIdlePeriod, findCanaryIdlePeriod, findUnansweredEvidence } from './unanswered.ts';
 import type { EvidenceSpec } from './verdict.ts';
 import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
 
@@ -100,10 +101,28 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals
   return buildFailedPresetCheckVerdict('no-users', `${state}. Either it hangs, or ${otherCause}`);
 };
 
+/** After this time at one weight, the service's total there is known better than its total without the canary. */
+const MAX_UNDECIDED_HANGS_MS: Ms = 2 * 60_000;
+
+/** Asks once for a recheck if holding the weight has not told hangs from requests that bypass the route. */
+const checkUndecidedHangs: SignalCheck = ({ rollout, spec, signals, metric }) => {
+  if (!isPresetCheckEnabled(signals, 'unanswered') || spec.dryRun || spec.store !== undefined) return null;
+  if (!canRecheck(rollout) || findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined) return null;
+  const stepMs = metric.traffic?.steps.find(({ step }) => step === rollout.steps.length - 1)?.ms ?? 0;
+  const evidence = stepMs < MAX_UNDECIDED_HANGS_MS ? null : findUnansweredEvidence(rollout, metric);
+  if (evidence?.needsMoreTime !== true) return null;
+  return { ...buildFailedPresetCheckVerdict('unanswered', evidence.text), doubt: evidence.symptom };
+};
+
 const checkBothVersionsDegraded: SignalCheck = ({ rollout, spec, metric }) =>
   checkSharedDegradation(rollout, spec, metric);
 
-const ERROR_METRIC_CHECKS = [checkCanaryServesUsers, checkBothVersionsDegraded, checkCanaryHasSuccesses];
+const ERROR_METRIC_CHECKS = [
+  checkCanaryServesUsers,
+  checkUndecidedHangs,
+  checkBothVersionsDegraded,
+  checkCanaryHasSuccesses,
+];
 const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
 
 /**

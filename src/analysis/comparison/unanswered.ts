@@ -4,6 +4,7 @@
 import type { StepTraffic, TrafficCounts } from '../../model/metric.ts';
 import type { Plan } from '../../model/plan.ts';
 import { REQUESTS_KEY } from '../../model/readings.ts';
+import type { Doubt } from '../../model/recheck.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Signals } from '../../model/signals.ts';
 import { formatCount, formatRatio } from '../../util/format.ts';
@@ -136,7 +137,10 @@ const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number
 };
 
 /** Returns the evidence that some of the canary's requests get no response, or null if it serves its share. */
-export const findUnansweredEvidence = (rollout: Rollout, metric: MetricState): SignalEvidence | null => {
+export const findUnansweredEvidence = (
+  rollout: Rollout,
+  metric: MetricState,
+): (SignalEvidence & { readonly symptom: Doubt }) | null => {
   const { plan } = rollout;
   if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
   const routedShare = plan.profile?.routedShare ?? 1;

@@ -54,10 +54,12 @@ export const canRecheck = ({ plan, traffic, committedAt, checks, rechecks = [] }
 
 /**
  * Returns the length of the period that a recheck decides on. Three scrape intervals hold two whole ones for each
- * scrape target.
+ * scrape target. Hangs always get the longest time, because they change the request rate only a little.
  */
-export const getRecheckDurationMs = ({ steps, timings }: Rollout['plan']): Ms =>
-  Math.max(3 * timings.counterMs, Math.min(MAX_RECHECK_MS, steps[0]?.intervalMs ?? 0));
+export const getRecheckDurationMs = ({ steps, timings }: Rollout['plan'], symptom: Symptom | undefined): Ms => {
+  const wantedMs = symptom?.signal === 'unanswered' ? MAX_RECHECK_MS : (steps[0]?.intervalMs ?? 0);
+  return Math.max(3 * timings.counterMs, Math.min(MAX_RECHECK_MS, wantedMs));
+};
 
 /** Returns the latest recheck in which this metric's signal continued at weight 0. */
 export const findExplainingRecheck = (
@@ -149,7 +151,7 @@ const hasTotalRisen = ({ degraded, healthy }: Doubt): boolean => degraded > MIN_
 /** True if a recheck would have enough requests to tell the two levels of a symptom apart. */
 const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Doubt): boolean => {
   if (!hasTotalRisen(doubt)) return false;
-  const requests = computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan) - plan.timings.counterMs);
+  const requests = computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan, doubt) - plan.timings.counterMs);
   const exposure = requests / (doubt.eventSize ?? 1);
   const logOdds = computePoissonLogLikelihoodRatio(
     doubt.degraded * exposure,

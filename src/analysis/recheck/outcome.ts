@@ -30,7 +30,7 @@ const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, obs
 
 /** Returns the longest time from a confirmed weight of 0 to the outcome. */
 export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
-  Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan)) + plan.timings.noDataMs;
+  Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataMs;
 
 /**
  * Returns the outcome of a recheck whose weight of 0 has been in effect since `since`, or null while it must go on. A
@@ -46,7 +46,7 @@ export const findRecheckOutcome = (
   const stopped = { outcome: 'stopped', baseline: null } as const;
   if (metric === undefined) return stopped;
   const { counterMs } = plan.timings;
-  const durationMs = getRecheckDurationMs(plan);
+  const durationMs = getRecheckDurationMs(plan, doubt);
   const scoreSince = (start: Ms): number => {
     const observedMs = computeObservedMs(metric, start, counterMs);
     return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);

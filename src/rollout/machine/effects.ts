@@ -190,7 +190,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     stage.since + timings.standMs,
     verifiedAt + timings.returnMs,
     verifiedAt + computeMinStepDuration(plan, 'return'),
-    verifiedAt + getRecheckDurationMs(plan),
+    verifiedAt + getRecheckDurationMs(plan, rollout.rechecks?.at(-1)?.doubt),
     getDrainDeadline(rollout),
     getAutoscalerResizeDueTime(rollout),
     ...listCheckWakeUpTimes(rollout),
