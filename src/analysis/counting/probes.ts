@@ -9,7 +9,7 @@ import {
   toRouteCountKey,
 } from '../../model/readings.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../model/signals.ts';
-import { getHttpStatusClass, isHttpStatusOrZero } from '../../promql/statuses.ts';
+import { getHttpStatusClass, isResponseStatus } from '../../promql/statuses.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import type { Cursors } from './increments.ts';
 import { isProbeRoute } from './routes.ts';
@@ -44,11 +44,11 @@ const subtractRequestsFromScrapeCounts = (
   route: string | null,
   status: string | null,
 ): ScrapeReading => {
-  const hasStatuses = Object.keys(reading.counts).some((key) => isHttpStatusOrZero(parseRouteCountKey(key)[0]));
+  const hasStatuses = Object.keys(reading.counts).some((key) => isResponseStatus(parseRouteCountKey(key)[0]));
   const matchesStatus = (countName: string): boolean => {
     if (!hasStatuses) return status === null && countName === REQUESTS_KEY;
     return status === null
-      ? getHttpStatusClass(countName) === 2
+      ? getHttpStatusClass(countName) === 2 || countName === 'OK'
       : countName === status || countName === `${status[0]}xx`;
   };
   const counts = { ...reading.counts };
@@ -56,7 +56,7 @@ const subtractRequestsFromScrapeCounts = (
   for (const [key, count] of Object.entries(counts).sort(([, a], [, b]) => b - a)) {
     const [countName, countRoute] = parseRouteCountKey(key);
     if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
-    // Without HTTP statuses, as with gRPC, the request count includes the failed requests, which must not be removed.
+    // Without statuses, the request count includes the failed requests, which must not be removed.
     const amount = Math.max(
       0,
       Math.min(remaining, count - (hasStatuses ? 0 : (counts[toRouteCountKey(FAILED_KEY, countRoute)] ?? 0))),

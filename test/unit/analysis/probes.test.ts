@@ -50,6 +50,14 @@ describe('subtraction of probe requests without a path label', () => {
     ).toEqual([0, 0, 0, 1, 2]);
   });
 
+  test('takes gRPC probes from the successful calls only', () => {
+    const counts = { 'requests ': 6, 'OK ': 1, 'PermissionDenied ': 5 };
+    const scrape = { pod: 'c', from: 0, to: 30_000, requests: 6, failures: [0], counts };
+    const { readings } = withoutProbeRequests([scrape], {}, { arm: 'canary', signals: SIGNALS });
+
+    expect(readings[0]?.counts).toEqual({ 'requests ': 5, 'OK ': 0, 'PermissionDenied ': 5 });
+  });
+
   test('subtracts a smoke test request once', () => {
     const checks = { at: 20_000, requests: [{ path: '/pay', status: null }] };
     const signals = { ...SIGNALS, probes: [] };
