@@ -158,6 +158,8 @@ const describeMetricSettings = (spec: MetricSpec, judgement: PlannedAnalysis): I
  */
 const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAnalysis): InlineText => {
   const { phi, tolerance, bounds, history, learns } = getMetricCalibration(judgement, spec.name);
+  if (spec.kind === 'latency' && spec.form !== undefined)
+    return inlineText`${inlineCode(spec.name)}: the canary's mean latency is compared with stable's. Rollback threshold ${judgement.rollbackOdds}`;
   const comparisonText =
     spec.kind === 'counted'
       ? "the canary's error rate is compared with stable's"

@@ -94,10 +94,15 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
   if (harm.unanswered !== null) {
     const count = `${formatCount(harm.unanswered)} user requests`;
+    // A sticky client that gets no response gets no cookie either, so the weight says little about its requests.
+    if (rollout.plan.target.sticky !== undefined)
+      return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary.`;
     return rollout.reason?.cause === 'no-users'
       ? inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
       : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
+  if (harm.isLowerBound && harm.failures === 0)
+    return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${requests} sent to the canary.`;
   const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
   return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${requests} sent to the canary.`;
 };

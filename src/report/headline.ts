@@ -459,7 +459,7 @@ const buildRejectedHeadline = (
 };
 
 const CAUSE_TEXTS: Readonly<Record<PresetFailureCause, string>> = {
-  'client-errors': '3xx or 4xx where stable succeeds',
+  'client-errors': 'redirects or client errors where stable succeeds',
   unanswered: 'requests get no response',
   'no-users': 'the canary serves no users',
   'per-route': 'one route fails',

@@ -3,8 +3,13 @@
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { bindPlaceholders } from '../model/placeholders.ts';
 import type { Target } from '../model/plan.ts';
-import type { MetricSpec } from '../model/spec.ts';
-import { buildRangeQuery } from '../promql/selectors.ts';
+import type { LatencySpec, MetricSpec } from '../model/spec.ts';
+import {
+  buildRangeQuery,
+  toHistogramSumSelector,
+  toNativeHistogramCount,
+  unwrapNativeHistogramCount,
+} from '../promql/selectors.ts';
 import type { VersionRole } from '../util/units.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 
@@ -48,7 +53,18 @@ export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): 
   return { requests, failures };
 };
 
-const wrapInPromqlRate = (selector: string): string => `rate(${buildRangeQuery(selector, RATE_WINDOW)})`;
+const wrapInPromqlRate = (selector: string): string => {
+  const rate = `rate(${buildRangeQuery(selector, RATE_WINDOW)})`;
+  return unwrapNativeHistogramCount(selector) === selector ? rate : toNativeHistogramCount(rate);
+};
+
+const buildLatencyExpression = ({ form }: LatencySpec, selector: string): string => {
+  const rate = wrapInPromqlRate(selector);
+  if (form === 'native') return `sum(histogram_sum(${rate}))\n/ sum(histogram_count(${rate}))`;
+  if (form === 'summary')
+    return `sum(${wrapInPromqlRate(toHistogramSumSelector(selector) ?? selector)})\n/ sum(${rate})`;
+  return `histogram_quantile(0.99, sum by (le) (${rate}))`;
+};
 
 const buildGraphableExpression = (
   metric: MetricSpec,
@@ -60,7 +76,7 @@ const buildGraphableExpression = (
     case 'measured':
       return bind(query);
     case 'latency':
-      return `histogram_quantile(0.99, sum by (le) (${wrapInPromqlRate(bind(histogram))}))`;
+      return buildLatencyExpression(metric, bind(histogram));
     case 'counted':
       // A counter of failures usually has no series before the first failure, so `or vector(0)` supplies the zero.
       return `(sum(${wrapInPromqlRate(bind(failures))}) or vector(0))\n/ sum(${wrapInPromqlRate(bind(requests))})`;
@@ -86,7 +102,7 @@ export const buildPastableQueries = (metric: MetricSpec, target: Target): readon
     };
     return buildGraphableExpression(metric, version, (query) => bindPlaceholders(query, values));
   });
-  const title = QUERY_TITLES[metric.kind];
+  const title = metric.kind === 'latency' && metric.form !== undefined ? 'mean latency' : QUERY_TITLES[metric.kind];
   return canary === stable ? [`${canary}`] : [`# canary ${title}\n${canary}`, `# stable ${title}\n${stable}`];
 };
 

@@ -115,6 +115,11 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
       ? inlineText`The run was cancelled and left the rollout in place (${inlineCode('on-cancel: keep')})`
       : inlineText`The job ended as planned`;
   const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
+  const recheck = rollout.rechecks?.at(-1);
+  if (recheck?.outcome === null) {
+    const recheckNote = inlineText`The weight is 0 because a recheck has not finished: ${messageToInlineText(recheck.reason.text)}.`;
+    return [notAnalysedNote, recheckNote, describePauseExpiry(rollout, since, now)];
+  }
   return rollout.committedAt === null
     ? [notAnalysedNote, describePauseExpiry(rollout, since, now)]
     : [describeRequiredDeployStep(rollout), notAnalysedNote, describeDeadlineForUserDeployStep(rollout, since, now)];

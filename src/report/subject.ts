@@ -122,9 +122,15 @@ export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => roll
 
 export type MetricColumn = Pick<MetricSpec, 'name' | 'kind'>;
 
-/** Lists the metrics that have a value in each step. `preset: logs` has a rate, which is shown like a query's value. */
-export const listMetricColumns = ({ plan }: Rollout): readonly MetricColumn[] =>
-  plan.judgement.logs === undefined ? plan.metrics : [...plan.metrics, { name: LOGS_METRIC_NAME, kind: 'measured' }];
+/** Lists the metrics that have a value in each step. A mean latency and a log error rate are shown like a query's value. */
+export const listMetricColumns = ({ plan }: Rollout): readonly MetricColumn[] => {
+  const columns = plan.metrics.map(
+    (spec): MetricColumn =>
+      spec.kind === 'latency' && spec.form !== undefined ? { name: spec.name, kind: 'measured' } : spec,
+  );
+  if (plan.judgement.logs !== undefined) columns.push({ name: LOGS_METRIC_NAME, kind: 'measured' });
+  return columns;
+};
 
 export const findStepMetric = (step: StepRecord | null, name: string | null): StepMetric | null =>
   step?.metrics.find((metric) => metric.name === name) ?? null;

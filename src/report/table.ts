@@ -56,6 +56,8 @@ export const renderStepTable = (rollout: Rollout): string => {
         : buildStartedStepCells(rollout, record, plannedStep, metrics);
     return cells.map((cell) => withNonBreakingUnits(inlineTextToMarkdown(cell)));
   });
+  if (hasFailedAtFullLoad(rollout))
+    rows.push(['❌', '**100%**', '', '', ...metrics.map(() => ''), 'failed at full load']);
   return markdownTable([header, ...rows], {
     align: ['c', 'r', 'r', 'r', ...metrics.map(() => 'l'), 'l'],
     alignDelimiters: false,
@@ -71,6 +73,10 @@ const COLUMN_UNIT_PREFIXES: Readonly<Record<MetricSpec['kind'], string>> = {
   latency: '% slow, ',
   measured: '',
 };
+
+/** Full load is not a step, so the table would otherwise show only steps that passed. */
+const hasFailedAtFullLoad = ({ hadAllTraffic, committedAt, reason, steps }: Rollout): boolean =>
+  hadAllTraffic === true && committedAt === null && reason?.metric != null && steps.at(-1)?.verdict !== 'failed';
 
 /** True if a step had too little data to analyse, which is not evidence against the version. */
 const isStepUnanalysed = (rollout: Rollout, record: StepRecord): boolean =>

@@ -11,6 +11,7 @@ test.each(['fails-at-full-load', 'fails-at-full-load-traefik'])('rolls back %s, 
 
     expect(parseResultWithLastWeight(outcome)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
     expect(outcome.run.summary.split('\n')[0]).toContain('at 100%');
+    expect(outcome.run.summary).toContain('| ❌ | **100%** |');
     expect(readStableSpec()).toEqual(before);
   }),
 );

@@ -126,7 +126,8 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, wouldHave, name }:
   if (wouldHave !== null && previousState?.wouldHave === null)
     return `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`;
   const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
-  if (!startsHolding || hasStageFlag(before.stage, 'hidesSuspectMetrics')) return null;
+  if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'hidesSuspectMetrics'))
+    return null;
   return `Holding the weight. ${name}: ${verdict.explanation}`;
 };
 

@@ -69,8 +69,8 @@ const describeConfirmedFinding = ({ doubt, reason }: Recheck): string =>
 
 const describeDismissedFinding = ({ outcome, reason }: Recheck): string =>
   outcome === 'continued'
-    ? `${reason.text}. This continued at weight 0, so the likely cause is a client, a change in traffic or an outside incident. The rollout went on`
-    : `${reason.text}. The service recovered at weight 0. The weight was restored to see whether the new version was the cause`;
+    ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${reason.text}`
+    : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${reason.text}`;
 
 /** Restores the weight and starts the step again if the recheck dismissed its finding. Otherwise rolls back. */
 export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {

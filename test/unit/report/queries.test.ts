@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Target } from '../../../src/model/plan.ts';
+import type { MetricSpec } from '../../../src/model/spec.ts';
 import { hasSyntaxError, parseSyntaxTree } from '../../../src/promql/tree.ts';
 import { buildPastableQueries } from '../../../src/report/queries.ts';
 import { buildTestPlan } from '../../fakes/rollout.ts';
@@ -23,6 +24,20 @@ describe('the queries printed in a report', () => {
 
     expect(queries).toHaveLength(2);
     expect(queries.filter((query) => query.includes('{{') || hasSyntaxError(parseSyntaxTree(query)))).toEqual([]);
+  });
+
+  test.each([
+    [{ kind: 'latency', form: 'summary', histogram: 'd_count' }, 'sum(rate(d_sum[2m]))\n/ sum(rate(d_count[2m]))'],
+    [
+      { kind: 'latency', form: 'native', histogram: 'd' },
+      'sum(histogram_sum(rate(d[2m])))\n/ sum(histogram_count(rate(d[2m])))',
+    ],
+    [
+      { kind: 'counted', requests: 'histogram_count(d)', failures: 'histogram_count(e)' },
+      '(sum(histogram_count(rate(e[2m]))) or vector(0))\n/ sum(histogram_count(rate(d[2m])))',
+    ],
+  ])('prints a query that works without classic buckets for %j', (spec, query) => {
+    expect(buildPastableQueries({ ...metrics[0], ...spec } as MetricSpec, target)).toEqual([query]);
   });
 
   test.each(['checkout', 'api.v2', 'a'.repeat(40), 'a'.repeat(47), 'a'.repeat(52)])(
