@@ -94,6 +94,10 @@ test.each([
   ['DB_PASS=hunter2 bypass=true', 'DB_PASS=*** bypass=true'],
   ['{"password":  "ab\\"cd"}', '{"password":  ***}'],
   ['GET /maps?key=0123abcd', 'GET /maps?key=***'],
+  ['mysql --password hunter2 -h db', 'mysql --password *** -h db'],
+  ['SECRET_KEY_BASE=0a1b ENCRYPTION_KEY=0a1b dbPass=a', 'SECRET_KEY_BASE=*** ENCRYPTION_KEY=*** dbPass=***'],
+  [`'password': b'a', token: Some("b"), [password] => c`, `'password': ***, token: ***), [password] => ***`],
+  ['10:00:01,ERROR,job:Order@1a2b', '10:00:01,ERROR,job:Order@1a2b'],
   ['Cookie: theme=dark; sessionid=abc123', 'Cookie: ***'],
   ['{"password"=>"hunter22"}', '{"password"=>***}'],
 ])('shows the log line %j as %j', (line, shown) => expect(hideSecretsInLogLine(line)).toBe(shown));
