@@ -34,8 +34,11 @@ export const recheckSchema = z.object({
   /** The reason for the rollback if the recheck confirms the symptom. It names the metric. */
   reason: reasonSchema,
   since: instantSchema,
-  /** Whether the symptom stopped or continued at weight 0, or had no data. Null while the recheck is running. */
-  outcome: z.enum(['stopped', 'continued', 'no-data']).nullable(),
+  /**
+   * What the symptom did at weight 0, or null while the recheck is running. `recovered` means that it stopped after it
+   * had affected stable too, so an incident may have ended by chance.
+   */
+  outcome: z.enum(['stopped', 'recovered', 'continued', 'no-data']).nullable(),
   /** When the canary's weight was in effect again. Null until then. */
   restoredAt: instantSchema.nullable(),
   /**

@@ -37,16 +37,19 @@ export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
  * symptom only counts as continued at the end of the recheck, because a service may need time to recover.
  */
 export const findRecheckOutcome = (
-  { plan, metrics }: Rollout,
+  { plan, metrics, phase }: Rollout,
   { doubt, reason }: Recheck,
   since: Ms,
   now: Ms,
 ): Pick<Recheck, 'outcome' | 'baseline'> | null => {
   const metric = metrics.find(({ name }) => name === reason.metric);
-  const stopped = { outcome: 'stopped', baseline: null } as const;
-  if (metric === undefined) return stopped;
   const { counterMs } = plan.timings;
   const durationMs = getRecheckDurationMs(plan, doubt);
+  // At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic.
+  const mayBeOverload = doubt.signal === 'overload' || (phase === 'promoting' && doubt.signal !== 'unanswered');
+  const wasStableAffected = doubt.signal === 'overload' || (mayBeOverload && now - since > durationMs + counterMs);
+  const stopped = { outcome: wasStableAffected ? 'recovered' : 'stopped', baseline: null } as const;
+  if (metric === undefined) return stopped;
   const scoreSince = (start: Ms): number => {
     const observedMs = computeObservedMs(metric, start, counterMs);
     return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
@@ -57,7 +60,8 @@ export const findRecheckOutcome = (
   const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
   if (lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
   // An overloaded dependency may need minutes to work off its backlog.
-  const endsAt = since + Math.max(durationMs, doubt.signal === 'overload' ? MAX_DEGRADED_HOLD_MS : 0);
+  const needsRecovery = wasStableAffected || (mayBeOverload && score >= MIN_LOG_ODDS_CONTINUED);
+  const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
   if (now < endsAt) return null;
   const lastScrapeAt = metric.recent?.readings.stable.at(-1)?.to ?? 0;
   const hasData = computeObservedMs(metric, since, counterMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;

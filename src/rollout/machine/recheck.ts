@@ -47,9 +47,8 @@ const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;
  * ended by chance. The service must then get worse with the weight, and recover without it, a second time.
  */
 const isNewVersionAtFault = ({ plan }: Rollout, recheck: Recheck, previous: Recheck | undefined): boolean => {
-  if (recheck.outcome !== 'stopped') return false;
-  if (recheck.doubt.signal !== 'overload') return true;
-  if (previous?.doubt.signal !== 'overload' || previous.outcome !== 'stopped') return false;
+  if (recheck.outcome === 'stopped') return true;
+  if (recheck.outcome !== 'recovered' || previous?.outcome !== 'recovered') return false;
   return recheck.since - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterMs;
 };
 
@@ -62,8 +61,8 @@ const restartLatestStep = (rollout: Rollout): Rollout => {
   return { ...rollout, step, steps };
 };
 
-const describeConfirmedFinding = ({ doubt, reason }: Recheck): string =>
-  doubt.signal === 'overload'
+const describeConfirmedFinding = ({ outcome, reason }: Recheck): string =>
+  outcome === 'recovered'
     ? `${reason.text}. The service recovered both times that the weight was set to 0, so the new version probably overloads a shared dependency`
     : `${reason.text}. A recheck at weight 0 found no other cause`;
 
