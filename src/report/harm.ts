@@ -39,10 +39,12 @@ const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: M
  * ends, so the rest of the step is extrapolated at the same rate.
  */
 const estimateUnansweredRequests = (
-  { reason, plan, steps, rechecks = [] }: Rollout,
+  { reason, plan, steps, hadAllTraffic, rechecks = [] }: Rollout,
   { traffic }: MetricState,
 ): number | null => {
   if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
+  // Only the steps have an expected number of requests.
+  if (hadAllTraffic === true) return null;
   const missingByStep = traffic.steps.map((stepTraffic) => {
     const { answered, due } = countServedAndExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
     const { verifiedAt = null, endedAt = null } = steps[stepTraffic.step] ?? {};
@@ -76,7 +78,8 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
     .map((metric): CanaryHarm => {
       const unanswered = estimateUnansweredRequests(rollout, metric);
-      const isLowerBound = unanswered !== null || areCanaryCountsIncomplete(rollout, metric);
+      const isLowerBound =
+        unanswered !== null || rollout.reason?.cause === 'unanswered' || areCanaryCountsIncomplete(rollout, metric);
       return {
         requests: metric.total.canary.requests,
         failures: countFailedUserRequests(rollout, metric),
@@ -101,6 +104,8 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
       ? inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
       : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
+  if (rollout.reason?.cause === 'unanswered')
+    return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
   if (harm.isLowerBound && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${requests} sent to the canary.`;
   const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;

@@ -3,17 +3,22 @@ import { expect, test } from 'vitest';
 import { runAppScenario, runWithRealisticApp } from '../sandbox/app/release.ts';
 import { getScenario, parseResultWithLastWeight } from './realistic-scenarios.ts';
 
-test.each(['fails-at-full-load', 'fails-at-full-load-traefik'])('rolls back %s, and leaves stable as it was', (name) =>
-  runWithRealisticApp(getScenario(name), 2, async ({ sandbox, release }) => {
-    const readStableSpec = () => sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.['spec'];
-    const before = structuredClone(readStableSpec());
-    const outcome = await release();
+test.each(['fails-at-full-load', 'fails-at-full-load-traefik', 'hangs-at-full-load'])(
+  'rolls back %s, and leaves stable as it was',
+  (name) =>
+    runWithRealisticApp(getScenario(name), 2, async ({ sandbox, release }) => {
+      const readStableSpec = () => sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.['spec'];
+      const before = structuredClone(readStableSpec());
+      const outcome = await release();
 
-    expect(parseResultWithLastWeight(outcome)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
-    expect(outcome.run.summary.split('\n')[0]).toContain('at 100%');
-    expect(outcome.run.summary).toContain('| ❌ | **100%** |');
-    expect(readStableSpec()).toEqual(before);
-  }),
+      expect(parseResultWithLastWeight(outcome), outcome.run.stdout).toMatchObject({
+        status: 'rolled-back',
+        reasonCode: 'metric-failed',
+      });
+      expect(outcome.run.summary.split('\n')[0]).toContain('at 100%');
+      expect(outcome.run.summary).toContain('| ❌ | **100%** |');
+      expect(readStableSpec()).toEqual(before);
+    }),
 );
 
 test.each(['1m', '20m'])('healthy steps of %s do not hide a slowdown at full load', async (interval) => {
@@ -34,7 +39,43 @@ test('promotes a good release if an incident begins with the full load', async (
     },
   });
 
-  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).status).toBe('promoted');
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({
+    status: 'promoted',
+    warnings: expect.arrayContaining([expect.stringContaining('`command: rollback`')]),
+  });
+});
+
+test.each([
+  ['returns with the weight', 'rolled-back', true],
+  ['does not return', 'promoted', false],
+])('an outage at full load that lasts 100s and %s ends as %s', async (_, status, followsWeight) => {
+  let beganAt: number | null = null;
+  const scenario = getScenario('equal', {
+    exporter: 'traefik',
+    change: (_, { newShare, age, random }) => {
+      if (newShare > 0.9 && (followsWeight || beganAt === null)) beganAt = age;
+      return beganAt !== null && age - beganAt < 100 && random() < 0.3 ? { code: 500 } : null;
+    },
+  });
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).status).toBe(status);
+});
+
+test('promotes a good release if most users leave at full load', async () => {
+  let haveUsersLeft = false;
+  const scenario = getScenario('equal', {
+    exporter: 'traefik',
+    rpsFactor: () => (haveUsersLeft ? 0.2 : 1),
+    change: (_, { newShare }) => {
+      haveUsersLeft ||= newShare > 0.9;
+      return null;
+    },
+  });
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({
+    status: 'promoted',
+    warnings: [expect.stringContaining('continued at weight 0')],
+  });
 });
 
 test('a good release with 30s scrapes takes at most 120s beyond its steps, on average', async () => {

@@ -43,7 +43,7 @@ const MIN_ROUTE_REQUESTS = 5;
 
 /** The `warm` profile forgets slowly, so that a long healthy step cannot hide a slowdown at a later weight. */
 const WARM_HALF_LIFE_MS: Ms = 120_000;
-/** It keeps at least this many requests, because a slow tail needs them all. */
+/** The `warm` profile keeps at least this many requests, because rare slow requests only show in a large sample. */
 const MIN_WARM_REQUESTS_KEPT = 2_000;
 
 const decayWarmProfile = (warm: RouteCounts, elapsedMs: Ms): RouteCounts => {

@@ -5,14 +5,15 @@ import type { RouteCounts } from '../../model/readings.ts';
 import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../model/rollout.ts';
 import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../../model/signals.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
-import type { Ms } from '../../util/units.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
 import { checkSharedDegradation } from '../recheck/overload.ts';
 import { countAllRequests, countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { usesStableBaseline } from './baseline.ts';
+import { checkResponsesAtFullLoad } from './full-load-responses.ts';
 import { getCurrentDispersion } from './metric-input.ts';
 import { findWorstRoute } from './route-errors.ts';
-import { type CanaryIdlePeriod, findCanaryIdlePeriod, findUnansweredEvidence } from './unanswered.ts';
+import { findCanaryIdlePeriod, findUnansweredEvidence } from './unanswered.ts';
 import type { EvidenceSpec } from './verdict.ts';
 import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
 
@@ -59,20 +60,11 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
     : { kind: 'pending', odds: null, explanation };
 };
 
-/** With `sticky`, an idle canary may always rise to this weight of 20%. */
-const MAX_STICKY_IDLE_WEIGHT = 2_000;
-/** Metrics do not show the number of clients, so each is assumed to send one request in this time. */
-const BUSY_CLIENT_REQUEST_INTERVAL_MS: Ms = 1_000;
-/** A canary that should have got this many clients has none by chance in less than 1 of 100 releases. */
-const MIN_EXPECTED_CLIENTS = 5;
-
-/** True if chance can explain why no sticky client has reached the canary, and a later step can split them again. */
-const canIdleCanaryMoveOn = ({ steps }: Rollout['plan'], index: number, { due }: CanaryIdlePeriod): boolean => {
-  const step = steps[index];
-  if (step === undefined || index === steps.length - 1) return false;
-  const expectedClients = (due * BUSY_CLIENT_REQUEST_INTERVAL_MS) / step.intervalMs;
-  return step.weight < MAX_STICKY_IDLE_WEIGHT || expectedClients < MIN_EXPECTED_CLIENTS;
-};
+/**
+ * With `sticky`, an idle canary rises to this weight, and the clients are split again at each step. With the default
+ * weights, even three clients all stay on stable until then in only 4% of releases.
+ */
+const MAX_STICKY_IDLE_WEIGHT = ALL_TRAFFIC / 2;
 
 const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals, metric: { traffic, isPartial } }) => {
   const isApplicable = traffic !== undefined && isPartial !== true && isPresetCheckEnabled(signals, 'unanswered');
@@ -82,7 +74,7 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals
   // With sticky sessions, only new clients reach the canary. At a low weight it can be idle for long without hanging.
   if (plan.target.sticky !== undefined) {
     const step = steps.length - 1;
-    if (canIdleCanaryMoveOn(plan, step, silence)) return null;
+    if (step < plan.steps.length - 1 && (steps[step]?.weight ?? 0) < MAX_STICKY_IDLE_WEIGHT) return null;
     const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
     const stepMs = traffic?.steps.find((entry) => entry.step === step)?.ms ?? 0;
     return Math.min(silence.ms, stepMs) < plan.timings.noDataMs
@@ -104,9 +96,16 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals
 /** After this time at one weight, the service's total there is known better than its total without the canary. */
 const MAX_UNDECIDED_HANGS_MS: Ms = 2 * 60_000;
 
+const areHangsRechecked = ({ spec, signals }: SignalInput): boolean =>
+  isPresetCheckEnabled(signals, 'unanswered') && !spec.dryRun && spec.store === undefined;
+
+const checkHangsAtFullLoad: SignalCheck = (input) =>
+  areHangsRechecked(input) ? checkResponsesAtFullLoad(input.rollout, input.metric) : null;
+
 /** Asks once for a recheck if holding the weight has not told hangs from requests that bypass the route. */
-const checkUndecidedHangs: SignalCheck = ({ rollout, spec, signals, metric }) => {
-  if (!isPresetCheckEnabled(signals, 'unanswered') || spec.dryRun || spec.store !== undefined) return null;
+const checkUndecidedHangs: SignalCheck = (input) => {
+  if (!areHangsRechecked(input)) return null;
+  const { rollout, metric } = input;
   if (!canRecheck(rollout) || findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined) return null;
   const stepMs = metric.traffic?.steps.find(({ step }) => step === rollout.steps.length - 1)?.ms ?? 0;
   const evidence = stepMs < MAX_UNDECIDED_HANGS_MS ? null : findUnansweredEvidence(rollout, metric);
@@ -120,6 +119,7 @@ const checkBothVersionsDegraded: SignalCheck = ({ rollout, spec, metric }) =>
 const ERROR_METRIC_CHECKS = [
   checkCanaryServesUsers,
   checkUndecidedHangs,
+  checkHangsAtFullLoad,
   checkBothVersionsDegraded,
   checkCanaryHasSuccesses,
 ];

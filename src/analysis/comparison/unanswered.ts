@@ -185,7 +185,7 @@ export const findUnansweredEvidence = (
   const isTotalMeasured = steps.at(-1)?.step === rollout.steps.length - 1 && latest.ms >= plan.timings.counterMs;
   const cause =
     totalLogOdds < MIN_LOG_ODDS_OF_BYPASS
-      ? 'The others either hang or bypass the route'
+      ? 'The others may get no response'
       : `The service's total fell too, so about ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`;
   return {
     cause: 'unanswered',

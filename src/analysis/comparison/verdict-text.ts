@@ -162,7 +162,7 @@ const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): st
 
 const describeShortWarmUp = ({ slowdown }: ScoredMetric): string =>
   slowdown?.kind === 'lasting' && slowdown.isWarmUpCutShort === true
-    ? ". The last release's pods were fast by now. If this version needs a longer warm-up, set `ignore-first`"
+    ? '. The pods had twice the warm-up time that the last release needed. If this version needs more, set `ignore-first`'
     : '';
 
 // --- Verdicts ---------------------------------------------------------------------
@@ -340,10 +340,11 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
   const hasEvidence = computeEvidenceScore(strongestStream.evidence, settings) >= judgement.holdOdds;
   if (hasEvidence && metric.assessment.kind === 'too-small' && metric.slowdown?.kind !== 'none')
     return "The service's total has not risen enough to blame the new version";
+  const repairNote = metric.repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
   if (hasOnlyMeanLatency(spec, metric.state) || (metric.slowdown?.kind === 'none' && hasEvidence))
     return spec.kind === 'latency' && spec.bound !== null
       ? 'Requests no longer exceed `bound` more often'
-      : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms`;
+      : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms${repairNote}`;
   const isBelowFloor =
     settings.floor !== null &&
     computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= judgement.holdOdds;

@@ -149,6 +149,8 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
     stable.length === 0
   )
     return metric;
+  // Full load is compared with the last step, so a scrape that spans both must not lower that step's counts.
+  if (rollout.phase === 'promoting' && rollout.traffic.wanted.canary === ALL_TRAFFIC) return metric;
   // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
   // scrape, so the canary would otherwise appear to serve too few.
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;

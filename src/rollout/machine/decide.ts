@@ -13,6 +13,7 @@ import { findRolloutFailure } from './failure.ts';
 import { describeMissingData } from './first-scrape.ts';
 import { shouldKeepFailedCanary, withFailedCanaryKept } from './held-canary.ts';
 import { describeIncompleteCleanup } from './incomplete-cleanup.ts';
+import { describeLateErrors } from './late-errors.ts';
 import { withUnusedCohortWarning } from './phases/cohort.ts';
 import { findFailoverDuringStableWait } from './phases/failover.ts';
 import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } from './phases/in-place.ts';
@@ -258,7 +259,7 @@ const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
     now,
   );
 
-/** Adds a warning if traffic bypassed the route, or if a weight after the last step could not be analysed. */
+/** Adds a warning if traffic bypassed the route, or if a weight after the last step had errors or no analysis. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
   const { stage, plan, undoes, warnings } = rollout;
   if (undoes) return rollout;
@@ -273,6 +274,8 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
   // Without a router, no traffic is shifted back to the updated stable, so there is no reason to warn of missing metric
   // data.
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.abilities.allTraffic) return rollout;
+  const lateErrors = hasStageFlag(stage, 'isFirstTrafficReturn') ? null : describeLateErrors(rollout);
+  if (lateErrors !== null) return { ...rollout, warnings: [...warnings, lateErrors] };
   const missingData = describeMissingData(rollout);
   if (missingData === null) return rollout;
   const trafficText = hasStageFlag(stage, 'isFirstTrafficReturn') ? 'with part of the traffic' : 'with all traffic';

@@ -1,6 +1,7 @@
 // After the last step, three stages each set a weight and end as soon as the metrics reflect it: the canary at full
 // load, and the two stages that return traffic to the updated stable.
 
+import { areResponsesMissingAtFullLoad } from '../../analysis/comparison/full-load-responses.ts';
 import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
@@ -56,7 +57,8 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   const { returnMs, counterMs } = rollout.plan.timings;
   const dueAt = verifiedAt + returnMs;
   // The first scrapes still hold requests of the last step, which make a fault look smaller than it is.
-  if (looksWorseAtFullLoad(rollout, metric)) return (sampledAt ?? 0) >= verifiedAt + 2 * counterMs;
+  if (looksWorseAtFullLoad(rollout, metric) || areResponsesMissingAtFullLoad(rollout, metric, verifiedAt))
+    return (sampledAt ?? 0) >= verifiedAt + 2 * counterMs;
   if ((sampledAt ?? 0) >= dueAt + counterMs) return true;
   const subject = getVersionUnderTest(rollout);
   const readings = recent?.readings[subject] ?? [];

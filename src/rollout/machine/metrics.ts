@@ -102,6 +102,8 @@ const MIN_LARGE_BURST_SIZE = 10;
  * learnt during the steps.
  */
 const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
+  // While stable is tested, the bursts are the canary's, and no step is left to lengthen.
+  if (getVersionUnderTest(rollout) === 'stable') return rollout;
   const newWarnings: string[] = [];
   for (const { name, streams } of rollout.metrics) {
     const errors = streams.find(({ bound }) => bound === null);

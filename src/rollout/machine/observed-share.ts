@@ -93,6 +93,8 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const { steps, abilities, target } = rollout.plan;
   if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingMatchedUserTraffic(rollout) || state === undefined)
     return null;
+  // With `sticky`, the router splits clients and not requests. A few busy clients can give the canary any share.
+  if (target.sticky !== undefined) return null;
   // If the canary's own pods serve the `preview` input, the testers' requests add to the canary's traffic share, so the
   // share cannot be checked.
   if (
@@ -107,14 +109,8 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   // processes share one metrics port.
   if (isPreset && state.isPartial === true) return null;
   const expectedShare = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  // With `sticky`, the router splits clients and not requests, so the standard error of the traffic share depends on
-  // the number of clients. That number is estimated from the request rate, assuming that every client is busy.
-  const isSticky = target.sticky !== undefined;
-  const draws = isSticky
-    ? Math.min(observed.requests, computeRequestsPerSecond(state) / STICKY_CLIENT.rps)
-    : observed.requests;
-  const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / draws);
-  const minTolerance = isPreset || isSticky ? estimateStickyClientShare(state) : 0.03;
+  const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / observed.requests);
+  const minTolerance = isPreset ? estimateStickyClientShare(state) : 0.03;
   const tolerance =
     Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
   const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
@@ -129,7 +125,7 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   }
   // A canary without requests is not reported here if the metric comes from a preset. Presets have their own check for
   // that, and its message also lists the other possible causes.
-  if (!isPreset && observed.canary === 0 && !isSticky && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
+  if (!isPreset && observed.canary === 0 && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
     return buildUnconfirmedReason(
       `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,
     );

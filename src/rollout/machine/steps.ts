@@ -76,7 +76,9 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
   }
   const { canary, stable } = metric.step;
   const computeFailureRatio = (version: VersionRole): number | null =>
-    metric.step[version].requests === 0 ? null : metric.step[version].failures / metric.step[version].requests;
+    metric.step[version].requests === 0
+      ? null
+      : Math.min(1, metric.step[version].failures / metric.step[version].requests);
   return {
     ...common,
     canary: computeFailureRatio('canary'),

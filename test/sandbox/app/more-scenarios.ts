@@ -75,6 +75,11 @@ export const MORE_SCENARIOS: readonly Scenario[] = [
     combineChanges(beTwiceAsSlow, (_, { random }) => (random() < 0.05 ? { code: 500 } : null)),
     { exporter: 'traefik' },
   ),
+  buildBadRelease(
+    'hangs-at-full-load',
+    injectFault((_, { newShare }) => newShare > 0.9, respondWithStatus(STATUS_HANGS)),
+    { exporter: 'traefik' },
+  ),
   buildBadRelease('2x-slower-second-release', beTwiceAsSlow, { earlierRelease: {} }),
   buildBadRelease(
     'throttled-from-50%',

@@ -19,14 +19,14 @@ const computeBinomialProbability = ([failures, requests]: Counts, rate: number):
   return ways * rate ** failures * (1 - rate) ** (requests - failures);
 };
 
-test('six failures beside six successes on stable convict a route at a weight of 50%', () => {
+test('six failures beside six successes on stable are strong evidence against a route at a weight of 50%', () => {
   const worst = compareRoutes([6, 6], [0, 6]);
 
   expect(worst?.route).toBe('/pay');
   expect(worst?.odds).toBeGreaterThan(300);
 });
 
-test('the same failures do not convict a service that fails in bursts of six', () => {
+test('the same failures are weak evidence in a service that fails in bursts of six', () => {
   expect(compareRoutes([6, 6], [0, 6], 6)?.odds).toBeLessThan(5);
 });
 

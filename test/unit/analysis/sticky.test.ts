@@ -82,10 +82,10 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
     expect(outcome.reason).toMatchObject({ code: 'metric-failed' });
   });
 
-  test('with `sticky`, holds a canary that hangs at 20%, and rolls back after `no-data-timeout`', async () => {
+  test('with `sticky`, holds a canary that hangs at 50%, and rolls back after `no-data-timeout`', async () => {
     const outcome = await runRelease({ rps: 20, change: failNewVersionWith(STATUS_HANGS) }, 1, true);
 
-    expect(outcome).toMatchObject({ weight: 20, reason: { code: 'metric-no-data', cause: 'no-users' } });
+    expect(outcome).toMatchObject({ weight: 50, reason: { code: 'metric-no-data', cause: 'no-users' } });
     expect(outcome.seconds).toBeGreaterThanOrEqual(300);
   });
 });
