@@ -46,15 +46,16 @@ test('promotes a good release if an incident begins with the full load', async (
 });
 
 test.each([
-  ['returns with the weight', 'rolled-back', true],
-  ['does not return', 'promoted', false],
-])('an outage at full load that lasts 100s and %s ends as %s', async (_, status, followsWeight) => {
+  [100, 'returns with the weight', 'rolled-back', true],
+  [100, 'does not return', 'promoted', false],
+  [40, 'does not return', 'promoted', false],
+])('an outage at full load that lasts %is and %s ends as %s', async (seconds, _, status, followsWeight) => {
   let beganAt: number | null = null;
   const scenario = getScenario('equal', {
     exporter: 'traefik',
     change: (_, { newShare, age, random }) => {
       if (newShare > 0.9 && (followsWeight || beganAt === null)) beganAt = age;
-      return beganAt !== null && age - beganAt < 100 && random() < 0.3 ? { code: 500 } : null;
+      return beganAt !== null && age - beganAt < seconds && random() < 0.3 ? { code: 500 } : null;
     },
   });
 

@@ -68,7 +68,7 @@ describe('a finding that may have another cause', () => {
     ['a bot that causes two findings', { client: { ...bot, ms: 900 } }],
     ['a bot with more requests than the weight explains', { client: { ...bot, rps: 15 } }],
     [
-      'two short incidents, minutes apart',
+      'short incidents, minutes apart',
       {
         rps: 20,
         inputs: { weights: '20, 50', interval: '6m' },

@@ -2,6 +2,7 @@
 import type { Doubt, Recheck } from '../../model/recheck.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
+import { scorePoissonExcess } from '../comparison/poisson.ts';
 import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';
 import { MAX_DEGRADED_HOLD_MS } from './overload.ts';
 import {
@@ -9,6 +10,7 @@ import {
   computeServiceRequestRate,
   countAllRequests,
   countSymptom,
+  sumScrapeReadings,
   sumServiceCounts,
 } from './symptom.ts';
 
@@ -28,6 +30,13 @@ const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, obs
   return score(countSymptom(counts, doubt), countAllRequests(counts));
 };
 
+/** True if stable itself has clearly had the symptom since a time. */
+const hasStableShownSymptom = ({ recent }: MetricState, doubt: Doubt, since: Ms): boolean => {
+  const counts = sumScrapeReadings(recent?.readings.stable.filter(({ to }) => to > since) ?? []);
+  const allowed = 2 * getPositiveHealthyLevel(doubt) * countAllRequests(counts);
+  return scorePoissonExcess(countSymptom(counts, doubt), allowed) / (doubt.eventSize ?? 1) >= MIN_LOG_ODDS_STOPPED;
+};
+
 /** Returns the longest time from a confirmed weight of 0 to the outcome. */
 export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
   Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataMs;
@@ -43,13 +52,14 @@ export const findRecheckOutcome = (
   now: Ms,
 ): Pick<Recheck, 'outcome' | 'baseline'> | null => {
   const metric = metrics.find(({ name }) => name === reason.metric);
+  if (metric === undefined) return { outcome: 'stopped', baseline: null };
   const { counterMs } = plan.timings;
   const durationMs = getRecheckDurationMs(plan, doubt);
   // At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic.
   const mayBeOverload = doubt.signal === 'overload' || (phase === 'promoting' && doubt.signal !== 'unanswered');
-  const wasStableAffected = doubt.signal === 'overload' || (mayBeOverload && now - since > durationMs + counterMs);
+  const hasOutlastedCanary = now - since > durationMs + counterMs || hasStableShownSymptom(metric, doubt, since);
+  const wasStableAffected = doubt.signal === 'overload' || (mayBeOverload && hasOutlastedCanary);
   const stopped = { outcome: wasStableAffected ? 'recovered' : 'stopped', baseline: null } as const;
-  if (metric === undefined) return stopped;
   const scoreSince = (start: Ms): number => {
     const observedMs = computeObservedMs(metric, start, counterMs);
     return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
