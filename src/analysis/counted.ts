@@ -177,7 +177,10 @@ const updateVersionCounts = (
   const { verifiedAt } = rollout.stage;
   const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
   const scrapes = countScrapesPerPod(verifiedReadings, sample.isAhead === true ? rollout.plan.timings.counterMs : null);
-  const next = addPollCounts(learnBurstSize(rollout, metric, version, pollCounts), version, pollCounts);
+  // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
+  const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
+  const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysed: [] } : pollCounts;
+  const next = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
   return {
     why: null,
     dropped: pollCounts.dropped,

@@ -59,7 +59,9 @@ test.each([
     },
   });
 
-  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).status).toBe(status);
+  const outcome = await runAppScenario(scenario, 1);
+
+  expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
 });
 
 test('promotes a good release if most users leave at full load', async () => {

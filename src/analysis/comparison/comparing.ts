@@ -10,7 +10,7 @@ import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
 import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
 import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';
 import { getOtherVersion, getVersionUnderTest, NO_REQUEST_COUNTS } from '../metric-state.ts';
-import { getRecheckDurationMs } from '../recheck/doubt.ts';
+import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
 import { trackPodWarmUp } from '../service/warm-up.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
@@ -161,10 +161,15 @@ const addScrapePairsToEvidence = (
   metric: MetricState,
   pairs: readonly ReadingPair[],
 ): MetricState => {
+  // A recheck measures the whole service, and does not compare the versions.
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metric;
   const subject = getVersionUnderTest(rollout);
+  const recentReference = (metric.recent?.readings[getOtherVersion(subject)] ?? []).filter(
+    ({ to }) => to > getLastRecheckEnd(rollout),
+  );
   const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
   const sumRecentReferenceCounts = (index: number): RequestCounts =>
-    sumScrapedRequestsAndFailures(metric.recent?.readings[getOtherVersion(subject)] ?? [], index);
+    sumScrapedRequestsAndFailures(recentReference, index);
   const streams = metric.streams.map((stream, index) =>
     pairs.reduce((current, pair) => {
       const withSubjectCounts =

@@ -1,6 +1,6 @@
 // Starts and ends a recheck, in which the canary's weight is 0 to see whether a symptom follows the weight.
 
-import { resetMetricForNewStep } from '../../analysis/metric-state.ts';
+import { resetMetricForNewStep, withoutEvidence } from '../../analysis/metric-state.ts';
 import { canRecheck } from '../../analysis/recheck/doubt.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Doubt, Recheck } from '../../model/recheck.ts';
@@ -84,10 +84,15 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1)))
     return rollBackOrHalt(finished, { ...recheck.reason, text: describeConfirmedFinding(recheck) }, now);
 
+  // At full load, the problem counted against the canary alone. Only new evidence can show that it has returned.
+  const isEvidenceStale = recheck.outcome === 'recovered' && rollout.phase === 'promoting';
+  const metrics = isEvidenceStale
+    ? rollout.metrics.map((metric) => ({ ...withoutEvidence(metric), warmUp: metric.warmUp }))
+    : rollout.metrics;
   const restarted: Rollout = {
     ...finished,
     warnings: [...rollout.warnings, describeDismissedFinding(recheck)],
-    metrics: rollout.metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })),
+    metrics: metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })),
   };
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
   return enterStageByName(restartLatestStep(restarted), isTrafficSplitByRouter(rollout) ? 'scale' : 'shift', now);
