@@ -45,13 +45,19 @@ const readCanaryWeight = async (scene: CaseNamespace): Promise<number> => {
   return Number(await scene.kubectl(['get', 'httproute/checkout', '-o', `jsonpath=${path}`]));
 };
 
+/** Reads the pod's condition, because the Job controller batches its updates, so `status.ready` lags by a second. */
+const readWatchdogReadyCondition = (scene: CaseNamespace): Promise<string> => {
+  const path = '{.items[*].status.conditions[?(@.type=="Ready")].status}';
+  return scene.kubectl(['get', 'pods', '-l', 'job-name=checkout-canary-watchdog', '-o', `jsonpath=${path}`]);
+};
+
 export const runLostRunnerCase = async (scene: CaseNamespace): Promise<void> => {
   await scene.kubectl(['apply', '-f', '-'], await prepareWatchdogAccount(scene));
   const action = scene.start('v2', buildRealWatchdogInputs(scene));
   try {
     await pollUntilTrue('the first weight', 180_000, async () => (await readCanaryWeight(scene)) > 0);
-    const ready = await scene.kubectl(['get', 'job/checkout-canary-watchdog', '-o', 'jsonpath={.status.ready}']);
-    scene.claim('the watchdog is ready when traffic shifts', ready === '1', `${ready} ready pods`);
+    const ready = await readWatchdogReadyCondition(scene);
+    scene.claim('the watchdog is ready when traffic shifts', ready === 'True', `Ready=${ready}`);
   } finally {
     action.kill('SIGKILL');
     await scene.finish('v2', action);
