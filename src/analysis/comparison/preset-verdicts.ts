@@ -4,6 +4,7 @@
 import type { RouteCounts } from '../../model/readings.ts';
 import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../model/rollout.ts';
 import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../../model/signals.ts';
+import { wereClientsSplitForStep } from '../../model/sticky-round.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
@@ -61,7 +62,7 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
 };
 
 /**
- * With `sticky`, an idle canary rises to this weight, and the clients are split again at each step. With the default
+ * With `sticky`, an idle canary rises until the clients have been split again at this weight or more. With the default
  * weights, even three clients all stay on stable until then in only 4% of releases.
  */
 const MAX_STICKY_IDLE_WEIGHT = ALL_TRAFFIC / 2;
@@ -74,7 +75,9 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals
   // With sticky sessions, only new clients reach the canary. At a low weight it can be idle for long without hanging.
   if (plan.target.sticky !== undefined) {
     const step = steps.length - 1;
-    if (step < plan.steps.length - 1 && (steps[step]?.weight ?? 0) < MAX_STICKY_IDLE_WEIGHT) return null;
+    const shouldHaveClients =
+      (steps[step]?.weight ?? 0) >= MAX_STICKY_IDLE_WEIGHT && wereClientsSplitForStep({ steps });
+    if (step < plan.steps.length - 1 && !shouldHaveClients) return null;
     const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
     const stepMs = traffic?.steps.find((entry) => entry.step === step)?.ms ?? 0;
     return Math.min(silence.ms, stepMs) < plan.timings.noDataMs

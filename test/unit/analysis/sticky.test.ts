@@ -65,6 +65,10 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
     expect(outcomes.map(({ reason }) => reason)).toEqual([null, null, null]);
   });
 
+  test("with `sticky`, splits the clients again if the canary's only client leaves before 50%", async () => {
+    expect((await runRelease({ ...fewClients, rps: 5, exporter: 'istio' }, 30, true)).reason).toBeNull();
+  });
+
   test('with `sticky`, rolls back a failing canary at its first weight', async () => {
     const outcome = await runRelease({ rps: 20, change: failNewVersionWith(500) }, 1, true);
 

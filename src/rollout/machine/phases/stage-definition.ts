@@ -3,10 +3,10 @@ import type { Plan } from '../../../model/plan.ts';
 import type { ReasonCode } from '../../../model/reason.ts';
 import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../../model/rollout.ts';
 import { hasStageFlag } from '../../../model/stage-flags.ts';
+import { getStickyRound } from '../../../model/sticky-round.ts';
 import { buildTrafficSplitFromWeight, isSameTraffic, type Traffic } from '../../../model/traffic.ts';
 import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
-import { getStickyRound } from '../sticky-round.ts';
 
 /** Defines one stage of a rollout: its write, its end condition and the effect of its failure. */
 export interface StageDefinition {

@@ -5,6 +5,7 @@
 import { getMetricCalibration } from '../../../../src/analysis/comparison/verdict.ts';
 import type { Reason } from '../../../../src/model/reason.ts';
 import type { Observation, Rollout } from '../../../../src/model/rollout.ts';
+import { getStickyRound } from '../../../../src/model/sticky-round.ts';
 import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
 import { describeWaitForMetricsAtWeight } from '../../../../src/rollout/machine/first-scrape.ts';
 import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
@@ -18,7 +19,6 @@ import {
   listReasonsStepMustWait,
 } from '../../../../src/rollout/machine/step-gate.ts';
 import { updateStepRecord } from '../../../../src/rollout/machine/steps.ts';
-import { getStickyRound } from '../../../../src/rollout/machine/sticky-round.ts';
 import { bindMetricQueries } from '../../../../src/rollout/reconciler/sampling.ts';
 import { ALL_TRAFFIC } from '../../../../src/util/units.ts';
 import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
