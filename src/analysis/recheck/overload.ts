@@ -51,6 +51,11 @@ const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, b
   return isRelevantBound ? Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.slow) : null;
 };
 
+const isClearlyAbove = (counts: RequestCounts, limit: number, phi: number): boolean => {
+  const ratio = computeFailureRatio(counts);
+  return ratio > limit && (counts.requests * computeKlDivergence(ratio, limit)) / phi >= MIN_LOG_ODDS;
+};
+
 const toOverloadSymptom = (index: number): Symptom => ({
   signal: 'overload',
   countName: toStreamCountName(index),
@@ -83,12 +88,15 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
     if (ratio <= threshold) return [];
     // If only one version is degraded, the normal comparison handles it. A canary that fixes a failing stable must not
     // be held.
+    const raisedRatio = (baseline + threshold) / 2;
     const areBothDegraded = [canary, stable].every(
-      (counts) => computeFailureRatio(counts) >= Math.max((baseline + threshold) / 2, ratio / 4),
+      (counts) => computeFailureRatio(counts) >= Math.max(raisedRatio, ratio / 4),
     );
+    // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
     const isSignificant =
       combined.failures >= MIN_DEGRADED_FAILURES &&
-      (combined.requests * computeKlDivergence(ratio, threshold)) / phi >= MIN_LOG_ODDS;
+      isClearlyAbove(combined, threshold, phi) &&
+      isClearlyAbove(stable, raisedRatio, phi);
     const isStillDegraded =
       degraded?.index === index && (computeFailureRatio(canary) > baseline || canary.requests < 1 / ratio);
     return isStillDegraded || (areBothDegraded && isSignificant) ? [{ index, ratio }] : [];
