@@ -79,6 +79,8 @@ interface SlowdownThreshold {
   readonly repairedShares: RepairedShares;
   /** The time that any repaired request may take, in the histogram's unit. */
   readonly repairedLatency: number;
+  /** The log-likelihood ratio above which repairs no longer explain the slow requests. */
+  readonly minUnrepairedScore: number;
 }
 
 /** For each route that the canary repairs, the share of its requests that only stable fails. */
@@ -156,12 +158,15 @@ const computeRepairAllowance = (
   { repairedShares, repairedLatency }: SlowdownThreshold,
 ): number => (repairedShares.get(route) ?? 0) * Math.max(repairedLatency, MAX_REPAIRED_LATENCY.factor * reference);
 
-/** True if clearly more requests exceed some bound than stable's slow ones and the repaired ones together. */
-const hasSlowedUnrepairedRequests = (profile: RouteCounts, repairedShares: RepairedShares): boolean =>
+/** True if more requests exceed some bound than stable's slow ones and the repaired ones together. */
+const hasSlowedUnrepairedRequests = (
+  profile: RouteCounts,
+  { repairedShares, minUnrepairedScore }: SlowdownThreshold,
+): boolean =>
   listReferenceLatencyBounds(profile).some((bound) => {
     const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
     const allowed = 1.2 * countReferenceMisses(profile, bound, repairedShares) + 1;
-    return scorePoissonExcess(slowRequests, allowed) >= SIGNIFICANCE_LIMITS.tail;
+    return scorePoissonExcess(slowRequests, allowed) > minUnrepairedScore;
   });
 
 const findMeanLatencySlowdown = (
@@ -170,7 +175,7 @@ const findMeanLatencySlowdown = (
   byRoute: boolean,
 ): Slowdown | null => {
   const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
-  const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, repairedShares);
+  const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, threshold);
   const routes = listRouteMeanLatencies(profile)
     .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
     .map((route) => ({ ...route, allowance: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
@@ -248,7 +253,14 @@ const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShare
   const ms = getMsPerHistogramUnit(spec);
   const minIncrease = ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms;
   const repairedLatency = ms === null ? 0 : MAX_REPAIRED_LATENCY.ms / ms;
-  return { factor: RELEVANT_SLOWDOWN.factor, minIncrease, needsSignificance: true, repairedShares, repairedLatency };
+  return {
+    factor: RELEVANT_SLOWDOWN.factor,
+    minIncrease,
+    needsSignificance: true,
+    repairedShares,
+    repairedLatency,
+    minUnrepairedScore: SIGNIFICANCE_LIMITS.tail,
+  };
 };
 
 const findMeanOrTailSlowdown = (
@@ -310,8 +322,7 @@ export const classifySlowdown = (
 ): SlowdownState => {
   const { bound } = spec;
   const relevant = buildSlowdownThreshold(spec, repairedShares);
-  const findRelevantSlowdown = (profile: RouteCounts, needsSignificance = true): Slowdown | null => {
-    const threshold = { ...relevant, needsSignificance };
+  const findRelevantSlowdown = (profile: RouteCounts, threshold = relevant): Slowdown | null => {
     const slowdownAboveBound = bound === null ? null : findSlowdownAboveBound(profile, bound, threshold);
     const isOnlyUserBound = bound !== null && bounds.every((streamBound) => streamBound === bound);
     return slowdownAboveBound ?? (isOnlyUserBound ? null : findMeanOrTailSlowdown(spec, profile, threshold));
@@ -324,11 +335,13 @@ export const classifySlowdown = (
   const lastingSlowdown = findRelevantSlowdown(warm) ?? severeSlowdown;
   if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
   if (overdueSlowdown !== null) return { kind: 'lasting', slowdown: overdueSlowdown, isWarmUpCutShort: true };
+  // The weight is also held while it is unclear whether repaired requests explain a slowdown.
+  const suspected = isHeldLongEnough ? relevant : { ...relevant, minUnrepairedScore: 0 };
+  const looksSlow = (profile: RouteCounts): boolean =>
+    findRelevantSlowdown(profile, { ...suspected, needsSignificance: false }) !== null;
   const slowdown =
-    findRelevantSlowdown(recent) ??
-    (findRelevantSlowdown(recent, false) === null ? null : findRelevantSlowdown(started));
+    findRelevantSlowdown(recent, suspected) ?? (looksSlow(recent) ? findRelevantSlowdown(started, suspected) : null);
   if (slowdown === null) return { kind: 'none' };
-  const wasFastWhenWarm =
-    sumCountsOverHttpRoutes(warm, REQUESTS_KEY) >= 100 && findRelevantSlowdown(warm, false) === null;
+  const wasFastWhenWarm = sumCountsOverHttpRoutes(warm, REQUESTS_KEY) >= 100 && !looksSlow(warm);
   return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
 };

@@ -11,6 +11,12 @@ test.each([
   expect(reason?.metric).toBe(metric);
 });
 
+test('holds the weight while a small fix might explain a slowdown', async () => {
+  const outcome = await runAnalysedRelease(getScenario('2x-slower-with-a-small-fix'), 4);
+
+  expect(outcome).toMatchObject({ weight: 10, reason: { metric: 'traefik: latency' } });
+});
+
 test("advises `ignore-first` if the last release's warm-up cut this one short", async () => {
   const { reason } = await runAnalysedRelease(getScenario('2x-slower-second-release'), 1);
 
