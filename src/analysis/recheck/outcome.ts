@@ -41,45 +41,61 @@ const hasStableShownSymptom = ({ recent }: MetricState, doubt: Doubt, since: Ms)
 export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
   Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataMs;
 
+/** At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic. */
+const mayBeOverload = ({ phase }: Rollout, { signal }: Doubt): boolean =>
+  signal === 'overload' || (phase === 'promoting' && signal !== 'unanswered');
+
+/** True if stable had the symptom too, before the recheck or during it. */
+const wasStableAffected = (rollout: Rollout, metric: MetricState, doubt: Doubt, since: Ms, now: Ms): boolean => {
+  if (doubt.signal === 'overload') return true;
+  if (!mayBeOverload(rollout, doubt)) return false;
+  const { plan } = rollout;
+  const wasRecheckExtended = now - since > getRecheckDurationMs(plan, doubt) + plan.timings.counterMs;
+  return wasRecheckExtended || hasStableShownSymptom(metric, doubt, since);
+};
+
+const measureBaseline = (metric: MetricState, since: Ms): Recheck['baseline'] => {
+  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
+  return { counts, ms: countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since)) };
+};
+
 /**
  * Returns the outcome of a recheck whose weight of 0 has been in effect since `since`, or null while it must go on. A
  * symptom only counts as continued at the end of the recheck, because a service may need time to recover.
  */
 export const findRecheckOutcome = (
-  { plan, metrics, phase }: Rollout,
+  rollout: Rollout,
   { doubt, reason }: Recheck,
   since: Ms,
   now: Ms,
 ): Pick<Recheck, 'outcome' | 'baseline'> | null => {
+  const { plan, metrics } = rollout;
   const metric = metrics.find(({ name }) => name === reason.metric);
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
   const { counterMs } = plan.timings;
   const durationMs = getRecheckDurationMs(plan, doubt);
-  // At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic.
-  const mayBeOverload = doubt.signal === 'overload' || (phase === 'promoting' && doubt.signal !== 'unanswered');
-  const hasOutlastedCanary = now - since > durationMs + counterMs || hasStableShownSymptom(metric, doubt, since);
-  const wasStableAffected = doubt.signal === 'overload' || (mayBeOverload && hasOutlastedCanary);
-  const stopped = { outcome: wasStableAffected ? 'recovered' : 'stopped', baseline: null } as const;
+  const isShared = wasStableAffected(rollout, metric, doubt, since, now);
+  const stopped = { outcome: isShared ? 'recovered' : 'stopped', baseline: null } as const;
   const scoreSince = (start: Ms): number => {
     const observedMs = computeObservedMs(metric, start, counterMs);
     return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
   };
+
   const score = scoreSince(since);
   if (score <= -MIN_LOG_ODDS_STOPPED) return stopped;
   if (now - since < durationMs) return null;
   const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
   if (lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
+
   // An overloaded dependency may need minutes to work off its backlog.
-  const needsRecovery = wasStableAffected || (mayBeOverload && score >= MIN_LOG_ODDS_CONTINUED);
+  const needsRecovery = isShared || (mayBeOverload(rollout, doubt) && score >= MIN_LOG_ODDS_CONTINUED);
   const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
   if (now < endsAt) return null;
   const lastScrapeAt = metric.recent?.readings.stable.at(-1)?.to ?? 0;
   const hasData = computeObservedMs(metric, since, counterMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
   if (!hasData) return now < endsAt + plan.timings.noDataMs ? null : { outcome: 'no-data', baseline: null };
+
   // The request rate also drifts by itself, so it must clearly recover to count against the canary.
   const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
-  if (score < minScore) return stopped;
-  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
-  const ms = countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since));
-  return { outcome: 'continued', baseline: { counts, ms } };
+  return score < minScore ? stopped : { outcome: 'continued', baseline: measureBaseline(metric, since) };
 };
