@@ -21,6 +21,13 @@ test.each(['fails-at-full-load', 'fails-at-full-load-traefik', 'hangs-at-full-lo
     }),
 );
 
+test('does not report a number of harmed requests for a hang at full load that no counter shows', async () => {
+  const { run } = await runAppScenario(getScenario('hangs-at-full-load', { exporter: 'pods' }), 1);
+
+  expect(run.outputs['status']).toBe('rolled-back');
+  expect(run.summary).toMatch(/Impact.*unknown/);
+});
+
 test.each(['1m', '20m'])('healthy steps of %s do not hide a slowdown at full load', async (interval) => {
   const scenario = getScenario('3x-slower-at-full-load', {
     exporter: 'istio',

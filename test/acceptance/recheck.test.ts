@@ -160,6 +160,15 @@ describe('an interrupted recheck', () => {
       expect(getCanaryWeight(app)).toBe(0);
     }));
 
+  test('stays at weight 0 with `on-cancel: keep`, and the report names the finding', () =>
+    runWithRealisticApp(getScenario('404-for-all'), 1, async (app) => {
+      const { signal, onLine } = signalDuringRecheck();
+      const { run } = await app.release({ 'on-cancel': 'keep' }, { onLine, cancel: signal });
+
+      expect([run.outputs['status'], getCanaryWeight(app)]).toEqual(['paused', 0]);
+      expect(run.summary).toMatch(/recheck.*404/);
+    }));
+
   test.each([
     ['404-for-all', 'rolled-back'],
     ['bot-404-sticks', 'promoted'],

@@ -154,6 +154,27 @@ describe('a large service', () => {
     for (const text of results.keys()) expect(String(new URLSearchParams({ query: text })).length).toBeLessThan(8_000);
   });
 
+  test.each([
+    ['/healthz', true],
+    ['/api/v1/health/ready', true],
+    ['/q/health/started', true],
+    ['/actuator/health/liveness', true],
+    ['/healthcare/patients/17', false],
+    ['/live/events/17', false],
+  ])('keeps the name of the rare route %s only if it may be a probe: %s', async (route, isKept) => {
+    const rareSeries = COUNTER_SERIES.filter(({ labels }) => labels['route'] === '/r0').map(({ labels, points }) => ({
+      labels: { ...labels, route },
+      points: points.map(([at]) => [at, 0] as const),
+    }));
+    const { createProvider } = createSandboxPrometheus([...COUNTER_SERIES, ...rareSeries]);
+    const [sample] = await createProvider(FEW_SERIES).sample([ERRORS_QUERY], NOW, NOW, signal);
+    const routes =
+      sample?.kind === 'counters' ? sample.requests.map(({ id }) => parseSeriesLabels(id).get('route')) : [];
+
+    expect(routes).toContain('(other)');
+    expect(routes.includes(route)).toBe(isKept);
+  });
+
   test('passes pre-flight with warnings if its history times out', async () => {
     const { createProvider } = createSandboxPrometheus(SERVICE_SERIES, (query) =>
       query.endsWith(':60000ms]') ? createMetricsUnreachableProblem('no response within 10s') : null,
