@@ -126,18 +126,26 @@ export const hasOtherCauseEnded = (rollout: Rollout, metric: MetricState, { doub
   return rates !== null && scoreHigherRate(rates.before, rates.current, MIN_TOTAL_RISE) >= MIN_LOG_ODDS_OF_CHANGE;
 };
 
+/**
+ * True if a scrape shows the service's current level. At full load, scrapes of the last step would dilute a symptom.
+ * The canary's newest scrapes always count, because those of an idle stable have no requests.
+ */
+const isCurrentScrape = ({ traffic, plan, stage }: Rollout, metric: MetricState, scrape: ScrapeReading): boolean => {
+  if (traffic.wanted.canary < ALL_TRAFFIC) return true;
+  if (stage.verifiedAt !== null && scrape.from >= stage.verifiedAt) return true;
+  return scrape.to > (metric.recent?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterMs / 2;
+};
+
 const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
-  const { traffic, plan } = rollout;
   // During a recheck, stable also had the canary's clients.
   const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
-  const scrapes = Object.values(metric.recent?.readings ?? {}).flat();
-  // A symptom at full load has only just begun, so older scrapes would dilute it.
-  const newest = Math.max(0, ...scrapes.map(({ to }) => to));
-  const since = traffic.wanted.canary === ALL_TRAFFIC ? newest - plan.timings.counterMs / 2 : 0;
   const recentStable = sumScrapeReadings(metric.recent?.readings.stable.filter(isAfterRecheck) ?? []);
   const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
   const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
-  const service = sumServiceCounts(metric, (scrape) => scrape.to > since && isAfterRecheck(scrape));
+  const service = sumServiceCounts(
+    metric,
+    (scrape) => isCurrentScrape(rollout, metric, scrape) && isAfterRecheck(scrape),
+  );
   return {
     ...symptom,
     degraded: computeSymptomLevel(service, symptom),

@@ -7,3 +7,17 @@ test.each([1, 4])('a stray failure on a quiet stable is no incident on both vers
 
   expect(outcome).toMatchObject({ rechecks: 0, reason: { code: 'metric-failed' } });
 });
+
+test('rolls back an overload that returns at full load, even if an idle stable pod is scraped last', async () => {
+  let overloadedAt = Number.NEGATIVE_INFINITY;
+  const scenario = getScenario('equal', {
+    rps: 25,
+    errorRate: 0,
+    change: (_, { newShare, age, random }) => {
+      if (newShare > 0.9) overloadedAt = age;
+      return age - overloadedAt < 90 && random() < 0.3 ? { code: 500 } : null;
+    },
+  });
+
+  expect(await runAnalysedRelease(scenario, 2)).toMatchObject({ rechecks: 2, reason: { code: 'metric-failed' } });
+});
