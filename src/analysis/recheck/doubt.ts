@@ -20,7 +20,7 @@ export type SymptomAssessment =
   | { readonly kind: 'doubtful'; readonly doubt: Doubt }
   /** The symptom continued in an earlier recheck, and has not grown since. */
   | { readonly kind: 'explained' }
-  /** The service has not been scraped since the last recheck, so the symptom can only hold the weight. */
+  /** No scrape shows the service's current level yet, so the symptom can only hold the weight. */
   | { readonly kind: 'unmeasured' }
   /** The symptom is too small a part of the service's total for a recheck. A fault grows with the next weight. */
   | { readonly kind: 'too-small' };
@@ -136,19 +136,21 @@ const isCurrentScrape = ({ traffic, plan, stage }: Rollout, metric: MetricState,
   return scrape.to > (metric.recent?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterMs / 2;
 };
 
+const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCounts =>
+  sumServiceCounts(
+    metric,
+    (scrape) => isCurrentScrape(rollout, metric, scrape) && scrape.from >= getLastRecheckEnd(rollout),
+  );
+
 const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
   // During a recheck, stable also had the canary's clients.
   const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
   const recentStable = sumScrapeReadings(metric.recent?.readings.stable.filter(isAfterRecheck) ?? []);
   const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
   const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
-  const service = sumServiceCounts(
-    metric,
-    (scrape) => isCurrentScrape(rollout, metric, scrape) && isAfterRecheck(scrape),
-  );
   return {
     ...symptom,
-    degraded: computeSymptomLevel(service, symptom),
+    degraded: computeSymptomLevel(sumCurrentServiceCounts(rollout, metric), symptom),
     healthy: computeSymptomLevel(stable, symptom),
     eventSize: computeSymptomEventSize(stable, symptom),
   };
@@ -183,7 +185,7 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
   // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
   if (traffic.wanted.canary === ALL_TRAFFIC && plan.target.selectors === undefined && !hasTotalRisen(doubt))
-    return { kind: 'too-small' };
+    return { kind: countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0 ? 'too-small' : 'unmeasured' };
   // A single client often causes 3xx and 4xx responses, and with `sticky` any symptom. Those wait for a higher weight.
   if (!isSticky && symptom.signal !== 'client-errors') return { kind: 'certain' };
   if (step < plan.steps.length - 1) return { kind: 'too-small' };

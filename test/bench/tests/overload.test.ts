@@ -21,3 +21,12 @@ test('rolls back an overload that returns at full load, even if an idle stable p
 
   expect(await runAnalysedRelease(scenario, 2)).toMatchObject({ rechecks: 2, reason: { code: 'metric-failed' } });
 });
+
+test.each([1, 2])('rolls back an overload that begins in the last step, at 3 requests/s (seed %i)', async (seed) => {
+  const scenario = getScenario('equal', {
+    rps: 3,
+    change: (_, { newShare, random }) => (newShare > 0.7 && random() < 0.3 ? { code: 500 } : null),
+  });
+
+  expect(await runAnalysedRelease(scenario, seed)).toMatchObject({ reason: { code: 'metric-failed' } });
+});
