@@ -19,7 +19,8 @@ const HEADER_VALUE_PATTERN =
 /** A password in a URL may hold an unescaped slash. That is often the very error that the line reports. */
 const URL_USERINFO_PATTERN = /(?<=:\/\/)(?:[^\s/:"'`]*:(?!\d+\/)[^\s"'`]+|[^\s/"'`]+)(?=@)/g;
 /** Matches the password of a connection string without a scheme, such as `user:password@tcp(db)`, but no image tag. */
-const DSN_PASSWORD_PATTERN = /(?<=(?:^|[\s"'=])[a-z][\w.-]{0,60}:)(?!\/\/)[^\s"'`]{1,200}(?=@(?!sha256:))/gi;
+const DSN_PASSWORD_PATTERN =
+  /(?:(?<=(?:^|[\s"'=])[a-z][\w.-]{0,60}:)(?!\/\/)[^\s"'`]{1,200}|(?<=\w:)[^\s/"'`]{1,200})(?=@(?!sha256:))/gi;
 const LONG_WORD_PATTERN = /[A-Za-z0-9+_]{20,}/g;
 
 /** Trace ids and digests are hexadecimal. They stay visible, because they are needed to find the cause. */

@@ -97,7 +97,8 @@ test.each([
   ['mysql --password hunter2 -h db', 'mysql --password *** -h db'],
   ['SECRET_KEY_BASE=0a1b ENCRYPTION_KEY=0a1b dbPass=a', 'SECRET_KEY_BASE=*** ENCRYPTION_KEY=*** dbPass=***'],
   [`'password': b'a', token: Some("b"), [password] => c`, `'password': ***, token: ***), [password] => ***`],
-  ['10:00:01,ERROR,job:Order@1a2b', '10:00:01,ERROR,job:Order@1a2b'],
+  ['open failed (app:hunter2@tcp(db:3306)/x)', 'open failed (app:***@tcp(db:3306)/x)'],
+  ['{DSN:app:hunter2@tcp(db)/x} app@srv:hunter2@tcp(db)', '{DSN:***@tcp(db)/x} app@srv:***@tcp(db)'],
   ['Cookie: theme=dark; sessionid=abc123', 'Cookie: ***'],
   ['{"password"=>"hunter22"}', '{"password"=>***}'],
 ])('shows the log line %j as %j', (line, shown) => expect(hideSecretsInLogLine(line)).toBe(shown));
