@@ -1,6 +1,7 @@
 // A recheck sets the canary's weight to 0 for a moment. A fault of the new version then stops. A bot, a heavy tenant or
 // an outside incident continues.
 import { z } from 'zod';
+import type { Ms } from '../util/units.ts';
 import { reasonSchema } from './reason.ts';
 import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
@@ -48,3 +49,6 @@ export const recheckSchema = z.object({
   baseline: z.object({ counts: z.record(z.string().max(300), z.number().finite()), ms: countSchema }).nullable(),
 });
 export type Recheck = Infer<typeof recheckSchema>;
+
+/** An overload returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
+export const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;

@@ -1,6 +1,7 @@
 // Tests the analysis of the canary with all traffic, before the point of no return.
 import { expect, test } from 'vitest';
 import { runAppScenario, runWithRealisticApp } from '../sandbox/app/release.ts';
+import { STATUS_HANGS } from '../sandbox/app/scenario.ts';
 import { getScenario, parseResultWithLastWeight } from './realistic-scenarios.ts';
 
 test.each(['fails-at-full-load', 'fails-at-full-load-traefik', 'hangs-at-full-load'])(
@@ -69,6 +70,38 @@ test.each([
   const outcome = await runAppScenario(scenario, 1);
 
   expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
+});
+
+test.each([
+  ['most requests hang', 0.8, 1],
+  ['most requests hang, and stable needs 150s to recover', 0.8, 150],
+])('rolls back if %s at full load', async (_, share, recoverySeconds) => {
+  let overloadedAt = Number.NEGATIVE_INFINITY;
+  const scenario = getScenario('equal', {
+    rps: 25,
+    change: (_, { newShare, age, random }) => {
+      if (newShare > 0.9) overloadedAt = age;
+      return age - overloadedAt < recoverySeconds && random() < share ? { code: STATUS_HANGS } : null;
+    },
+  });
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).reasonCode).toBe('metric-failed');
+});
+
+test('rolls back an overload that takes 30s to return after a recheck', async () => {
+  let overloadedAt = Number.NEGATIVE_INFINITY;
+  let relievedAt = Number.NEGATIVE_INFINITY;
+  const scenario = getScenario('equal', {
+    exporter: 'traefik',
+    rps: 25,
+    change: (_, { newShare, age, random }) => {
+      if (newShare <= 0.9 && Number.isFinite(overloadedAt)) relievedAt = age;
+      if (newShare > 0.9 && age - relievedAt >= 30) overloadedAt = age;
+      return age - overloadedAt < 40 && random() < 0.3 ? { code: 500 } : null;
+    },
+  });
+
+  expect(parseResultWithLastWeight(await runAppScenario(scenario, 1)).reasonCode).toBe('metric-failed');
 });
 
 test('promotes a good release if most users leave at full load', async () => {

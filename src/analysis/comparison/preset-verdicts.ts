@@ -65,7 +65,7 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
  * With `sticky`, an idle canary rises until the clients have been split again at this weight or more. With the default
  * weights, even three clients all stay on stable until then in only 4% of releases.
  */
-const MAX_STICKY_IDLE_WEIGHT = ALL_TRAFFIC / 2;
+const MIN_STICKY_HOLD_WEIGHT = ALL_TRAFFIC / 2;
 
 const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals, metric: { traffic, isPartial } }) => {
   const isApplicable = traffic !== undefined && isPartial !== true && isPresetCheckEnabled(signals, 'unanswered');
@@ -76,7 +76,7 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals
   if (plan.target.sticky !== undefined) {
     const step = steps.length - 1;
     const shouldHaveClients =
-      (steps[step]?.weight ?? 0) >= MAX_STICKY_IDLE_WEIGHT && wereClientsSplitForStep({ steps });
+      (steps[step]?.weight ?? 0) >= MIN_STICKY_HOLD_WEIGHT && wereClientsSplitForStep({ steps });
     if (step < plan.steps.length - 1 && !shouldHaveClients) return null;
     const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
     const stepMs = traffic?.steps.find((entry) => entry.step === step)?.ms ?? 0;

@@ -14,8 +14,8 @@ import {
   sumServiceCounts,
 } from './symptom.ts';
 
-/** A recheck ends early if the healthy level is more likely than the degraded one by this log-likelihood ratio. */
-const MIN_LOG_ODDS_STOPPED = Math.log(1000);
+/** With this log-likelihood ratio, a symptom has clearly stopped, or stable clearly has it. */
+const CLEAR_LOG_ODDS = Math.log(1000);
 /** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
 const MIN_LOG_ODDS_RATE_RECOVERED = Math.log(5);
@@ -34,7 +34,7 @@ const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, obs
 const hasStableShownSymptom = ({ recent }: MetricState, doubt: Doubt, since: Ms): boolean => {
   const counts = sumScrapeReadings(recent?.readings.stable.filter(({ to }) => to > since) ?? []);
   const allowed = 2 * getPositiveHealthyLevel(doubt) * countAllRequests(counts);
-  return scorePoissonExcess(countSymptom(counts, doubt), allowed) / (doubt.eventSize ?? 1) >= MIN_LOG_ODDS_STOPPED;
+  return scorePoissonExcess(countSymptom(counts, doubt), allowed) / (doubt.eventSize ?? 1) >= CLEAR_LOG_ODDS;
 };
 
 /** Returns the longest time from a confirmed weight of 0 to the outcome. */
@@ -43,15 +43,16 @@ export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
 
 /** At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic. */
 const mayBeOverload = ({ phase }: Rollout, { signal }: Doubt): boolean =>
-  signal === 'overload' || (phase === 'promoting' && signal !== 'unanswered');
+  signal === 'overload' || phase === 'promoting';
 
-/** True if stable had the symptom too, before the recheck or during it. */
+/** True if stable had the symptom too, or if the symptom outlasted the normal length of the recheck. */
 const wasStableAffected = (rollout: Rollout, metric: MetricState, doubt: Doubt, since: Ms, now: Ms): boolean => {
   if (doubt.signal === 'overload') return true;
   if (!mayBeOverload(rollout, doubt)) return false;
   const { plan } = rollout;
   const wasRecheckExtended = now - since > getRecheckDurationMs(plan, doubt) + plan.timings.counterMs;
-  return wasRecheckExtended || hasStableShownSymptom(metric, doubt, since);
+  // Missing responses have no count of their own, so only the time shows that stable lacked them too.
+  return wasRecheckExtended || (doubt.signal !== 'unanswered' && hasStableShownSymptom(metric, doubt, since));
 };
 
 const measureBaseline = (metric: MetricState, since: Ms): Recheck['baseline'] => {
@@ -74,21 +75,21 @@ export const findRecheckOutcome = (
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
   const { counterMs } = plan.timings;
   const durationMs = getRecheckDurationMs(plan, doubt);
-  const isShared = wasStableAffected(rollout, metric, doubt, since, now);
-  const stopped = { outcome: isShared ? 'recovered' : 'stopped', baseline: null } as const;
+  const isStableAffected = wasStableAffected(rollout, metric, doubt, since, now);
+  const symptomEnded = { outcome: isStableAffected ? 'recovered' : 'stopped', baseline: null } as const;
   const scoreSince = (start: Ms): number => {
     const observedMs = computeObservedMs(metric, start, counterMs);
     return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
   };
 
   const score = scoreSince(since);
-  if (score <= -MIN_LOG_ODDS_STOPPED) return stopped;
+  if (score <= -CLEAR_LOG_ODDS) return symptomEnded;
   if (now - since < durationMs) return null;
   const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
-  if (lateScore <= -MIN_LOG_ODDS_STOPPED) return stopped;
+  if (lateScore <= -CLEAR_LOG_ODDS) return symptomEnded;
 
   // An overloaded dependency may need minutes to work off its backlog.
-  const needsRecovery = isShared || (mayBeOverload(rollout, doubt) && score >= MIN_LOG_ODDS_CONTINUED);
+  const needsRecovery = isStableAffected || (mayBeOverload(rollout, doubt) && score >= MIN_LOG_ODDS_CONTINUED);
   const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
   if (now < endsAt) return null;
   const lastScrapeAt = metric.recent?.readings.stable.at(-1)?.to ?? 0;
@@ -97,5 +98,5 @@ export const findRecheckOutcome = (
 
   // The request rate also drifts by itself, so it must clearly recover to count against the canary.
   const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
-  return score < minScore ? stopped : { outcome: 'continued', baseline: measureBaseline(metric, since) };
+  return score < minScore ? symptomEnded : { outcome: 'continued', baseline: measureBaseline(metric, since) };
 };

@@ -88,15 +88,15 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
     if (ratio <= threshold) return [];
     // If only one version is degraded, the normal comparison handles it. A canary that fixes a failing stable must not
     // be held.
-    const raisedRatio = (baseline + threshold) / 2;
+    const halfwayToThreshold = (baseline + threshold) / 2;
     const areBothDegraded = [canary, stable].every(
-      (counts) => computeFailureRatio(counts) >= Math.max(raisedRatio, ratio / 4),
+      (counts) => computeFailureRatio(counts) >= Math.max(halfwayToThreshold, ratio / 4),
     );
     // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
     const isSignificant =
       combined.failures >= MIN_DEGRADED_FAILURES &&
       isClearlyAbove(combined, threshold, phi) &&
-      isClearlyAbove(stable, raisedRatio, phi);
+      isClearlyAbove(stable, halfwayToThreshold, phi);
     const isStillDegraded =
       degraded?.index === index && (computeFailureRatio(canary) > baseline || canary.requests < 1 / ratio);
     return isStillDegraded || (areBothDegraded && isSignificant) ? [{ index, ratio }] : [];

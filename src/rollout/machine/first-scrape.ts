@@ -1,11 +1,12 @@
 // After the last step, three stages each set a weight and end as soon as the metrics reflect it: the canary at full
 // load, and the two stages that return traffic to the updated stable.
 
-import { areResponsesMissingAtFullLoad } from '../../analysis/comparison/full-load-responses.ts';
+import { assessFirstResponsesAtFullLoad } from '../../analysis/comparison/full-load-responses.ts';
 import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
 import type { Plan } from '../../model/plan.ts';
+import { MAX_OVERLOAD_RETURN_MS } from '../../model/recheck.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
@@ -56,10 +57,12 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   const { recent, sampledAt, streams } = metric;
   const { returnMs, counterMs } = rollout.plan.timings;
   const dueAt = verifiedAt + returnMs;
+  const responses = assessFirstResponsesAtFullLoad(rollout, metric, verifiedAt);
   // The first scrapes still hold requests of the last step, which make a fault look smaller than it is.
-  if (looksWorseAtFullLoad(rollout, metric) || areResponsesMissingAtFullLoad(rollout, metric, verifiedAt))
+  if (looksWorseAtFullLoad(rollout, metric) || responses === 'missing')
     return (sampledAt ?? 0) >= verifiedAt + 2 * counterMs;
   if ((sampledAt ?? 0) >= dueAt + counterMs) return true;
+  if (responses === 'unclear') return false;
   const subject = getVersionUnderTest(rollout);
   const readings = recent?.readings[subject] ?? [];
   // A scrape only becomes evidence once the other version has been scraped too.
@@ -71,6 +74,12 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   return (readings.at(-1)?.to ?? 0) >= dueAt && requests >= MIN_MEANINGFUL_REQUESTS;
 };
 
+/** True if a problem stopped in the last recheck, and the canary has not had its weight for long enough since. */
+const mayOverloadReturn = ({ rechecks, skipsSteps }: Rollout, now: Ms): boolean => {
+  const recheck = rechecks?.at(-1);
+  return recheck?.outcome === 'recovered' && !skipsSteps && now - (recheck.restoredAt ?? now) < MAX_OVERLOAD_RETURN_MS;
+};
+
 /** Describes the wait for metrics that reflect the stage's weight. Returns null once they do, or the time is up. */
 export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): string | null => {
   const { plan, stage, traffic } = rollout;
@@ -78,6 +87,7 @@ export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): strin
   const isCanaryTested = getVersionUnderTest(rollout) === 'canary' && traffic.wanted.canary === ALL_TRAFFIC;
   const analysisText = isCanaryTested ? 'the analysis at full load' : 'the analysis of the updated stable';
   if (now - verifiedAt < plan.timings.returnMs) return analysisText;
+  if (isCanaryTested && mayOverloadReturn(rollout, now)) return 'the problem to return at full load, or to stay away';
   if (now - verifiedAt >= getMaxWaitForMetricsMs(plan)) return null;
   const isScrapeMissing = listMetricsThatCanFailRollout(rollout).some(
     ([{ kind, store }, metric]) =>

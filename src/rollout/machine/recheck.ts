@@ -4,6 +4,7 @@ import { resetMetricForNewStep, withoutEvidence } from '../../analysis/metric-st
 import { canRecheck } from '../../analysis/recheck/doubt.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Doubt, Recheck } from '../../model/recheck.ts';
+import { MAX_OVERLOAD_RETURN_MS } from '../../model/recheck.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
@@ -38,9 +39,6 @@ export const findBlockedRecheckReason = ({ stage, rechecks }: Rollout): Reason |
   const isBlocked = hasStageFlag(stage, 'isRecheck') && stage.write.kind === 'none' && stage.trouble !== null;
   return isBlocked ? (rechecks?.at(-1)?.reason ?? null) : null;
 };
-
-/** An overload returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
-const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;
 
 /**
  * True if the recheck shows that the new version is the cause. If both versions were degraded, an incident may have
@@ -87,7 +85,7 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   // At full load, the problem counted against the canary alone. Only new evidence can show that it has returned.
   const isEvidenceStale = recheck.outcome === 'recovered' && rollout.phase === 'promoting';
   const metrics = isEvidenceStale
-    ? rollout.metrics.map((metric) => ({ ...withoutEvidence(metric), warmUp: metric.warmUp }))
+    ? rollout.metrics.map((metric) => ({ ...withoutEvidence(metric), warmUp: metric.warmUp, traffic: metric.traffic }))
     : rollout.metrics;
   const restarted: Rollout = {
     ...finished,
