@@ -77,7 +77,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   if (hasErrors(rbacFindings)) return reject(rbacFindings);
   const discovery = await discoverObjectsInNamespace(initialInput);
   if (!discovery.ok) return reject([discovery.problem]);
-  const discoveryCache = discovery.value.cache;
+  const { cache: discoveryCache, copyErrors } = discovery.value;
 
   // 2. Compare the requested version with stable. A first release and an unchanged version need no rollout.
   const manifest = await resolvePodTemplateByDryRun(initialInput, discovery.value.request, discoveryCache);
@@ -124,6 +124,9 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const ruleCache = mergeCaches({ objects: new Map(), lists: selection.lists ?? new Map() }, cacheWithSamplePod);
   const ruleFindings = await runClusterChecks(cluster, input.checks, ruleContext, ruleCache, signal);
   findings.push(...downgradeAllowedErrors([...routeFindings, ...planFindings, ...ruleFindings], allow));
+  // A policy may lack its copy only because a read failed. That error is reported instead, so the run tries again.
+  const hasPolicyMismatch = hasErrors(findings.filter(({ code }) => code === 'policy-mismatch'));
+  if (hasPolicyMismatch && copyErrors.length > 0) return reject(copyErrors);
   const canDryRun = !hasErrors(findings);
   findings.push(...checkUnusedAllowEntries(findings, allow), ...metrics.findings);
 
