@@ -2,7 +2,7 @@
 // pre-flight checks, and releases that need no canary.
 
 import { withoutAllowedWarnings } from '../findings/allow.ts';
-import { createFinding, type Finding, formatWarningText } from '../findings/finding.ts';
+import { createFinding, type Finding, formatNoteLine, formatWarningText } from '../findings/finding.ts';
 import { hasMovingTag } from '../kube/objects/image-name.ts';
 import {
   createObjectRef,
@@ -36,6 +36,7 @@ import {
 } from '../whole-release/plan/canary.ts';
 import { type ApplicationPlan, planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
 import type { PlanningContext } from '../whole-release/plan/planning.ts';
+import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback-effect.ts';
 import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
 import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
 import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
@@ -178,6 +179,9 @@ export const runPreflightForChartOrManifests = async <Input extends ApplicationI
     preflightResult = await runPreflight({ ...input, spec: specForCanary, cluster: plannedCluster });
   }
   if (spec.command !== 'plan' && preflightResult.kind !== 'rejected') {
+    const template = preflightResult.kind === 'ready' ? preflightResult.plan.target.template : null;
+    const errors = checkRollbackRestoresSomething(stable, applicationPlan, template);
+    if (errors.length > 0) return { kind: 'rejected', findings: [...errors, ...applicationPlan.warnings] };
     const log = createApplicationLogger(input);
     if (applicationPlan.plan.via === 'helm') await repairFieldManagers(cluster, applicationPlan.items, log);
     if (preflightResult.kind === 'ready')
@@ -284,7 +288,10 @@ export const runReleaseWithoutCanary = async (
   const logWarning = createApplicationLogger(input, 'warning');
   const explanation = explainWhyNoCanary(planned);
   for (const line of [explanation, ...describeApplicationChanges(planned.plan)]) context.log(line);
-  for (const warning of planned.warnings) logWarning(formatWarningText(warning));
+  for (const finding of planned.warnings) {
+    if (finding.severity === 'note') context.log(formatNoteLine(finding));
+    else logWarning(formatWarningText(finding));
+  }
 
   const findings = [...planned.warnings];
   const reportLeftOver = (note: string): void => {

@@ -101,7 +101,7 @@ const migrationSchema = z.object({
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
   /**
-   * The ID by which a migration that has already run is recognised, written to an annotation on its object. For a Helm
+   * The ID by which a migration that has already run is recognised, written to an annotation on its object. For a
    * hook, it is the rollout ID and `when`. For any other Job, it is the release's digest. A later rollout with the same
    * digest runs that Job again only if it failed or no longer exists.
    */
@@ -123,7 +123,7 @@ const migrationSchema = z.object({
 });
 /**
  * A Job that the user lists as a migration, or a Helm hook of any kind that the action runs itself. With `apply`, a Job
- * with Helm's `pre-upgrade` or Argo CD's `PreSync` annotation is also a migration.
+ * with a hook annotation of Helm or Argo CD is also a migration.
  */
 export type PlannedMigration = Infer<typeof migrationSchema>;
 
@@ -151,6 +151,8 @@ export const applicationSchema = z.object({
    */
   copies: z.array(configCopySchema).max(200),
   migrations: z.array(migrationSchema).max(200),
+  /** The ConfigMaps and Secrets that `prune` leaves until the next release, because a rollback needs them. */
+  keptConfig: z.array(configCopySchema.omit({ copy: true })).exactOptional(),
   /**
    * True if only stable's ConfigMaps or Secrets change. Stable is then restarted through an annotation on its pod
    * template.
@@ -184,6 +186,8 @@ export const applicationSchema = z.object({
        * itself. Unset for a first install.
        */
       guardsHooks: flagSchema,
+      /** The chart's hook Jobs, whether Helm or the action runs them. */
+      hookJobs: z.array(z.object({ name: textSchema, when: migrationSchema.shape.when })).exactOptional(),
       /**
        * Helm's `--timeout`. If a workflow job is killed while Helm runs, the next job uses this value to decide how
        * long to wait for that Helm process.
@@ -237,7 +241,7 @@ export const generatedDocumentsSchema = z.array(
 export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
 
 export const releaseRecordSchema = z.object({
-  ...applicationSchema.pick({ via: true, digest: true, isFirst: true }).shape,
+  ...applicationSchema.pick({ via: true, digest: true, isFirst: true, keptConfig: true }).shape,
   /** The digest of stable's pod template. Unset while stable is still being created. */
   template: textSchema.exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),
@@ -249,17 +253,42 @@ export const releaseRecordSchema = z.object({
 });
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
 
+const listJobsRunByHelm = (
+  { helm, migrations }: PlannedApplication,
+  when: PlannedMigration['when'],
+): readonly string[] => {
+  if (migrations.some(({ isHook }) => isHook)) return [];
+  return (helm?.hookJobs ?? []).filter((job) => job.when === when).map(({ name }) => name);
+};
+
+/** Lists the names of the hook Jobs and ordinary Jobs that start only when the release is promoted. */
+export const listJobsAfterPromotion = (plan: PlannedApplication): readonly string[] => [
+  ...[...plan.changes.filter(({ action }) => action === 'create'), ...plan.migrations]
+    .filter(({ ref, when }) => ref.kind === 'Job' && when === 'after')
+    .map(({ ref }) => ref.name),
+  ...listJobsRunByHelm(plan, 'after'),
+];
+
+const MAX_LISTED_CHANGES = 50;
+
 /**
  * Describes the objects that a release changes and the migrations that it runs, with one line for each phase of the
  * rollout.
  */
-export const describeApplicationChanges = ({ changes, migrations, copies }: PlannedApplication): readonly string[] => {
-  const describeChanges = (phases: readonly ApplicationChange['when'][]): readonly string[] =>
-    changes
-      .filter((change) => phases.includes(change.when))
+export const describeApplicationChanges = (plan: PlannedApplication): readonly string[] => {
+  const { changes, migrations, copies } = plan;
+  const describeChanges = (phases: readonly ApplicationChange['when'][]): readonly string[] => {
+    const phaseChanges = changes.filter((change) => phases.includes(change.when));
+    const texts = phaseChanges
+      .filter(({ ref }, index) => index < MAX_LISTED_CHANGES || ref.kind === 'Job')
       .map(({ ref, action }) => `${action} ${ref.kind} ${ref.name}`);
-  const describeMigrations = (when: PlannedMigration['when']): readonly string[] =>
-    migrations.filter((migration) => migration.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`);
+    const unlistedCount = phaseChanges.length - texts.length;
+    return unlistedCount === 0 ? texts : [...texts, `change ${unlistedCount} more`];
+  };
+  const describeMigrations = (when: PlannedMigration['when']): readonly string[] => [
+    ...migrations.filter((migration) => migration.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`),
+    ...listJobsRunByHelm(plan, when).map((name) => `run Job ${name}`),
+  ];
   const isTested = changes.some(({ when }) => when === 'canary');
   const groups = [
     [isTested ? 'Before the canary' : 'First', [...describeChanges(['before']), ...describeMigrations('before')]],
@@ -272,7 +301,5 @@ export const describeApplicationChanges = ({ changes, migrations, copies }: Plan
       [...describeChanges(['after', 'last']), ...describeMigrations('after')],
     ],
   ] as const;
-  const formatList = (items: readonly string[]): string =>
-    `${items.slice(0, 50).join(', ')}${items.length > 50 ? `, and ${items.length - 50} more` : ''}`;
-  return groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${formatList(items)}`);
+  return groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${items.join(', ')}`);
 };

@@ -1,4 +1,4 @@
-import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
+import { defineErrorRule, defineNoteRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
 export const APPLICATION_CATALOG = {
   'helm-arguments': defineErrorRule(
@@ -49,6 +49,22 @@ export const APPLICATION_CATALOG = {
     'invalid-config',
     '`prune` keeps an object that the files no longer have, because it may hold data or kubectl would not prune its kind. Delete it by hand if it is no longer needed.',
   ),
+  'prune-keeps-previous-config': defineNoteRule(
+    'invalid-config',
+    '`prune` keeps a ConfigMap or Secret of the previous version, so that `command: rollback` can start its pods. The next release deletes it.',
+  ),
+  'apply-keeps-fields': defineWarningRule(
+    'invalid-config',
+    'An object was applied server-side by another field manager than `kubectl`, and keeps fields that the files do not have. If the files once had them, remove them by hand.',
+  ),
+  'job-after-canary': defineNoteRule(
+    'invalid-config',
+    'A Job runs only when the release is promoted. If it migrates a database, the canary meets the old schema. To run it first, make it a `pre-upgrade` hook, or with `apply` name it in `migrations`.',
+  ),
+  'job-hook-not-run': defineWarningRule(
+    'invalid-config',
+    'A Job in `apply` is a hook for an event such as `test`, `pre-delete` or `SyncFail`, so the action does not run it. Run it in a step of its own, or make it a `PostSync` hook.',
+  ),
   'application-kind-unknown': defineErrorRule(
     'refused-by-cluster',
     'The cluster does not serve the kind of an object in the release. Install its CRD, or fix `apiVersion`.',
@@ -76,6 +92,10 @@ export const APPLICATION_CATALOG = {
   'rollback-no-helm-revision': defineErrorRule(
     'nothing-to-roll-back',
     'The Helm release has no earlier successful revision. Release the earlier version with `command: run`.',
+  ),
+  'rollback-restores-nothing': defineErrorRule(
+    'nothing-to-roll-back',
+    'The last release changed only what a rollback cannot undo, such as a Secret or a new object. Release the earlier commit with `command: run`.',
   ),
   'rollback-incomplete': defineWarningRule(
     'nothing-to-roll-back',

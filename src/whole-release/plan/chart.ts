@@ -24,6 +24,7 @@ import {
 import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
 import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
+import { listChartHookJobs } from './jobs.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import type { Deletions } from './prune.ts';
 
@@ -134,6 +135,7 @@ export const readDesiredHelmRelease = async (
     currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);
   const desiredSource = mayLoseHook ? withHooksAsMigrations(source.value) : source.value;
   const { rendered, rollbackTo, chart } = desiredSource;
+  const hookJobs = listChartHookJobs(chart?.hooks ?? []);
   const isUnchanged =
     latestRevision === deployedRevision &&
     rollbackTo === undefined &&
@@ -148,6 +150,7 @@ export const readDesiredHelmRelease = async (
       timeoutMs: helm.command.timeoutMs,
       ...(rollbackTo !== undefined && { rollbackTo }),
       ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
+      ...(hookJobs.length > 0 && { hookJobs }),
       ...(rendered?.isServerSide && { isServerSide: true }),
       ...(chart !== undefined && chart.generated.length > 0 && { hasGenerated: true }),
     },

@@ -13,11 +13,8 @@ import {
 import { mergePermissions } from '../../kube/objects/rbac.ts';
 import type { PlannedMigration } from '../../model/application.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
-import { asCount, asRecord } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { buildCreateObjectRequest } from '../objects/apply.ts';
-import { isJobKind } from '../objects/workloads.ts';
-import type { ResultOrFindings, SourceMigration } from '../source.ts';
+import type { ResultOrFindings } from '../source.ts';
 import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
 import {
   buildObjectErrorFinding,
@@ -28,12 +25,12 @@ import {
   type ObjectLocator,
   type PlannedObject,
   readLiveObjectsAndDiff,
-  withNameAndNamespace,
 } from './compare.ts';
+import { planMigrations } from './jobs.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
 import { listPermissionsForPlannedChanges } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { type Deletions, planPruning } from './prune.ts';
+import { type Deletions, listConfigForRollback, planPruning } from './prune.ts';
 
 export const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
   createObjectRef(DEPLOYMENT, namespace, spec.deployment);
@@ -62,39 +59,6 @@ const checkReleaseContainsDeployment = (
   ];
 };
 
-const toPlannedMigration = (
-  { application, namespace, rolloutId }: PlanningContext,
-  { digest }: DesiredRelease,
-  ref: ObjectRef,
-  source: SourceMigration,
-  index: number,
-): PlannedMigration => {
-  const { object, origin, when, replaces, deleteOn } = source;
-  const helm = application.getHelmClient(namespace);
-  const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
-  return {
-    ...{ ref, index, when, deleteOn, replaces },
-    // `mark` is the value by which a migration that has already run is recognised. For a Helm hook it is the rollout id
-    // and the phase, because a hook must run for each event of each upgrade. For any other migration Job it is the
-    // release's digest, so that a completed Job is not repeated for the same release.
-    mark: origin === 'hook' ? `${rolloutId}-${when}` : digest,
-    ...(ttl !== null && { ttl }),
-    ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
-  };
-};
-
-/** A migration Job is dry-run under a different name, because an earlier Job with its real name may still exist. */
-const buildMigrationDryRun = (ref: ObjectRef, { object }: SourceMigration): PlannedObject => {
-  const dryRunRef = { ...ref, name: `${ref.name.slice(0, 40).replace(/[-.]+$/, '')}-dry-run` };
-  return {
-    ref,
-    live: null,
-    desired: object,
-    next: object,
-    request: isJobKind(ref) ? buildCreateObjectRequest(dryRunRef, withNameAndNamespace(object, dryRunRef)) : null,
-  };
-};
-
 export interface ClusterComparison {
   readonly items: readonly PlannedObject[];
   readonly deletions: Deletions;
@@ -107,8 +71,10 @@ const planObjectDeletions = async (
   desiredRelease: DesiredRelease,
   locate: ObjectLocator,
   releasedRefs: readonly ObjectRef[],
+  items: readonly PlannedObject[],
 ): Promise<ResultOrFindings<Deletions>> => {
-  if (desiredRelease.via === 'apply' && desiredRelease.undoes === undefined) return planPruning(planning, releasedRefs);
+  if (desiredRelease.via === 'apply' && desiredRelease.undoes === undefined)
+    return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items));
   return ok(await planHelmDeletions(planning, desiredRelease, locate));
 };
 
@@ -145,10 +111,8 @@ export const compareReleaseObjectsWithCluster = async (
     ]),
   );
   const readResult = await readLiveObjectsAndDiff(planning, desiredRelease, [...objectsByKey.values()]);
-  const migrations = desiredRelease.migrations.map((migration, index) =>
-    toPlannedMigration(planning, desiredRelease, resolveObjectRef(migration.object), migration, index),
-  );
-  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs);
+  const { migrations, dryRuns } = planMigrations(planning, desiredRelease, resolveObjectRef);
+  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs, readResult.items);
 
   const permissionsForUnreadable = readResult.problems
     .filter(({ answer }) => answer.kind === 'forbidden')
@@ -181,11 +145,8 @@ export const compareReleaseObjectsWithCluster = async (
     readResult.items.some(
       ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
     );
-  const jobs = desiredRelease.migrations.map((migration) =>
-    buildMigrationDryRun(resolveObjectRef(migration.object), migration),
-  );
   const isLenient = desiredRelease.via === 'helm' && desiredRelease.rendered?.isServerSide !== true;
-  const dryRun = await dryRunPlannedObjects(planning, [...readResult.items, ...jobs], { isLenient, mayBeMissing });
+  const dryRun = await dryRunPlannedObjects(planning, [...readResult.items, ...dryRuns], { isLenient, mayBeMissing });
   if (dryRun.findings.length > 0) return problem(dryRun.findings);
   const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
   if (conflicts.length > 0) return problem(conflicts);

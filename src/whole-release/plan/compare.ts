@@ -116,7 +116,7 @@ export const buildObjectErrorFinding = (
   if (apiFinding.rule !== 'api-rejected') return { ...apiFinding, message };
   const isImmutable = isJobKind(ref) && error.message.includes('immutable');
   const advice = isImmutable
-    ? `A Job cannot be changed. To run it again before the canary, add \`migrations: job/${ref.name}\``
+    ? `A Job cannot be changed. To run it again before the canary, add \`migrations: job/${ref.name}\`. To run it after each release, annotate it with \`helm.sh/hook: post-upgrade\``
     : null;
   return createFinding('application-object-refused', formatObjectName(ref), message, advice);
 };
@@ -172,6 +172,8 @@ export const dryRunPlannedObjects = async (
     if (result.kind === 'missing' && mayBeMissing) return { item };
     // The dry run of a RoleBinding gets a 404 if the same release creates its Role.
     if (result.kind === 'missing' && item.ref.kind.endsWith('RoleBinding')) return { item };
+    // The API server validates and admits a migration Job before it finds the earlier Job of that name.
+    if (result.kind === 'conflict' && item.live === null && isJobKind(item.ref)) return { item };
     if (result.kind !== 'ok') return { item, refused: buildObjectErrorFinding(planning, item.ref, result) };
     const isSame =
       item.live !== null &&

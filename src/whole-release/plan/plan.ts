@@ -10,9 +10,10 @@ import {
   type PlannedMigration,
 } from '../../model/application.ts';
 import { ok, problem } from '../../util/units.ts';
-import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
+import { computePodTemplateDigest, isFirstReleaseDue, readReleaseRecord } from '../objects/record.ts';
 import { getWorkloadPodSpec, isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
+import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
 import {
   buildStableDeploymentRefForPlanning,
   type ClusterComparison,
@@ -20,6 +21,7 @@ import {
 } from './cluster-comparison.ts';
 import type { PlannedObject } from './compare.ts';
 import { loadDesiredRelease } from './desired-release.ts';
+import { checkJobSchedule } from './jobs.ts';
 import { orderReleaseObjectChanges } from './order.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { buildRollbackIncompleteFinding } from './rollback.ts';
@@ -98,7 +100,8 @@ const buildReleasePlanFromClusterDiff = (
   const ref = buildStableDeploymentRefForPlanning(planning);
   const main = comparison.items.find((item) => toCacheKey(item.ref) === toCacheKey(ref));
   const otherItems = comparison.items.filter((item) => item !== main);
-  const configReaders = via === 'helm' ? [] : desiredRelease.migrations.map(({ object }) => object);
+  const configReaders =
+    via === 'helm' ? [] : desiredRelease.migrations.filter(({ when }) => when === 'before').map(({ object }) => object);
   const ordering = orderReleaseObjectChanges({
     items: otherItems,
     main: main?.next ?? stable,
@@ -118,7 +121,7 @@ const buildReleasePlanFromClusterDiff = (
     return { ...change, images: listWorkloadImages(otherItems.find((item) => item.ref === change.ref)?.next ?? null) };
   };
 
-  const isFirst = via !== 'followers' && (stable === null || (record?.isFirst === true && record.isComplete !== true));
+  const isFirst = via !== 'followers' && isFirstReleaseDue(stable);
   const hasNewVersion = hasNewPodVersion(planning, desiredRelease, main);
   const hasNewConfig = ordering.changes.some(({ when }) => when === 'canary');
   const stableChange: ApplicationChange = {
@@ -139,6 +142,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(desiredRelease.warnings ?? []),
     ...comparison.deletions.warnings,
     ...checkHooksReplacingStableConfig(planning, migrations),
+    ...(via === 'apply' ? checkFieldsOfOtherApplyManagers(comparison.items) : []),
   ];
   const earlierMigrations = record?.migrations ?? [];
   if (spec.command === 'rollback' && earlierMigrations.length > 0)
@@ -149,14 +153,17 @@ const buildReleasePlanFromClusterDiff = (
       ),
     );
 
+  const { keptConfig = [] } = comparison.deletions;
+  const plan: PlannedApplication = {
+    ...{ via, digest, changes, migrations, copies: ordering.copies },
+    ...(undoes !== undefined && { undoes }),
+    ...(helm !== undefined && { helm }),
+    ...(isFirst && { isFirst }),
+    ...(hasNewConfig && !hasNewVersion && { restartsStable: true }),
+    ...(keptConfig.length > 0 && { keptConfig }),
+  };
   return {
-    plan: {
-      ...{ via, digest, changes, migrations, copies: ordering.copies },
-      ...(undoes !== undefined && { undoes }),
-      ...(helm !== undefined && { helm }),
-      ...(isFirst && { isFirst }),
-      ...(hasNewConfig && !hasNewVersion && { restartsStable: true }),
-    },
+    plan,
     items: comparison.items,
     main: undoes === undefined ? (main?.next ?? null) : null,
     hasChanges:
@@ -164,7 +171,7 @@ const buildReleasePlanFromClusterDiff = (
       isRetry ||
       hasNewJobs ||
       changes.some((change) => change !== stableChange || via !== 'followers'),
-    warnings,
+    warnings: [...warnings, ...checkJobSchedule(desiredRelease, plan)],
     permissions: comparison.permissions,
   };
 };

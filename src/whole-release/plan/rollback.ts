@@ -42,15 +42,16 @@ export const buildRollbackFromLastReleaseRecord = async (
 
   const objects: KubeObject[] = [];
   const unrestoredRefs: ObjectRef[] = [];
-  for (const { ref, action, answer } of reads) {
+  for (const { ref, action, when, answer } of reads) {
     let previous: KubeObject | null = null;
     if (answer.kind === 'ok') {
       previous = readPreviousObjectFromAnnotation(answer.value, { digest: record.digest, key: key.value });
       if (previous === null && action === 'restart') previous = readLastAppliedConfig(answer.value);
     }
+    // Stable's earlier pod template comes from its ReplicaSet.
+    const isStable = ref.kind === 'Deployment' && when === 'canary';
     if (previous !== null) objects.push(previous);
-    else if (action === 'update' && !(ref.kind === 'Deployment' && record.via === 'followers'))
-      unrestoredRefs.push(ref);
+    else if (action === 'update' && !isStable) unrestoredRefs.push(ref);
   }
   const listChangedRefs = (action: ApplicationChange['action']): readonly ObjectRef[] =>
     record.changes.filter((change) => change.action === action).map(({ ref }) => ref);

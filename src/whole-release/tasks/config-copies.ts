@@ -77,8 +77,10 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
     live: KubeObject | null,
     installed: readonly KubeObject[],
   ): KubeObject => {
-    const lastApplied =
-      context.plan.via === 'helm' ? findObjectByRef(installed, original, ref.namespace) : readLastAppliedConfig(live);
+    const mergeIntoOriginal = (liveOriginal: KubeObject): KubeObject =>
+      context.plan.via === 'helm'
+        ? threeWayMerge(findObjectByRef(installed, original, ref.namespace) ?? {}, desired, liveOriginal)
+        : simulateKubectlApply(desired, liveOriginal);
     const annotations: Record<string, string> = {};
     if (context.plan.via !== 'helm')
       annotations[LAST_APPLIED_ANNOTATION] =
@@ -94,7 +96,7 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
       apiVersion: 'v1',
       kind,
       metadata,
-      ...pickConfigContent(live === null ? desired : threeWayMerge(lastApplied ?? {}, desired, live)),
+      ...pickConfigContent(live === null ? desired : mergeIntoOriginal(live)),
     };
   };
   const createConfigCopy = async (): Promise<TaskResult> => {

@@ -55,7 +55,7 @@ const belongsToMigration = (live: KubeObject, { mark }: PlannedMigration): boole
  */
 const buildMigrationManifest = (
   context: TaskContext,
-  { ref, mark }: PlannedMigration,
+  { ref, mark, when }: PlannedMigration,
   { object, origin }: SourceMigration,
 ): KubeObject => {
   const baseObject =
@@ -70,7 +70,7 @@ const buildMigrationManifest = (
   const { ttlSecondsAfterFinished: _ttl, ...spec } = asRecord(annotatedObject['spec']);
   const job = { ...annotatedObject, spec };
   const podSpec =
-    context.plan.via === 'helm'
+    context.plan.via === 'helm' || when === 'after'
       ? getWorkloadPodSpec(job)
       : withReferencesToConfigCopies(getWorkloadPodSpec(job), context.plan.copies);
   if (toCanonicalJson(podSpec) === toCanonicalJson(getWorkloadPodSpec(job))) return job;

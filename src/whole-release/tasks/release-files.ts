@@ -10,7 +10,7 @@ import { ok, problem } from '../../util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { withNameAndNamespace } from '../plan/compare.ts';
-import { hasSameReleaseDigest, type ReleaseSource, withHooksAsMigrations } from '../source.ts';
+import { hasSameReleaseDigest, listManifestObjects, type ReleaseSource, withHooksAsMigrations } from '../source.ts';
 import {
   createTaskFailure,
   readLiveObject,
@@ -129,7 +129,7 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
   const rollbackRevision = context.plan.helm?.rollbackTo;
   if (rollbackRevision === undefined) {
     const source = await loadReleaseSource(context);
-    return source.ok ? ok(source.value.objects) : source;
+    return source.ok ? ok(listManifestObjects(source.value)) : source;
   }
   const helm = findHelmClientForPlannedRelease(context);
   if (helm !== null) {

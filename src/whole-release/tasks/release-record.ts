@@ -25,7 +25,7 @@ export const buildWriteReleaseRecordTask = (context: TaskContext, isComplete: bo
   run: () =>
     writeWithConflictRetry(context, context.stable, (live) => {
       if (live === null) return null;
-      const { via, digest, isFirst, changes, migrations } = context.plan;
+      const { via, digest, isFirst, changes, migrations, keptConfig } = context.plan;
       const oldRecord = readReleaseRecord(live);
       const earlierChanges = oldRecord?.digest === digest ? oldRecord.changes : [];
       const addedChanges = changes.filter(
@@ -40,6 +40,7 @@ export const buildWriteReleaseRecordTask = (context: TaskContext, isComplete: bo
         migrations: migrations
           .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
           .map(({ ref }) => `Job ${ref.name}`),
+        ...(keptConfig !== undefined && { keptConfig }),
         ...(isFirst && { isFirst }),
         ...(isComplete && { isComplete }),
       };
