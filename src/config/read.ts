@@ -7,6 +7,7 @@ import { buildControlSpec } from './control-spec.ts';
 import { type CollectedFindings, createConfigReader, listSetInputNames, type RawConfigText } from './create-reader.ts';
 import type { ConfigFile } from './file.ts';
 import { checkOtherEnvironments } from './fleet/other-environments.ts';
+import { listDeploymentEntries, parseGroupConfig } from './group.ts';
 import { type CommandChoice, isControlCommand } from './inputs/commands.ts';
 import { getInputDefinition, type InputChoice } from './inputs/inputs.ts';
 import { type ParsedInputs, readAllInputs } from './parsed-inputs.ts';
@@ -33,13 +34,21 @@ export type ConfigResult = (
  */
 export const parseConfigToSpec = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const selectedResult = parseConfigForCurrentJob(text, catalog);
-  const completeResult = withOtherEnvironmentIssues(selectedResult, text, catalog);
+  const completeResult = text.isGroupMember
+    ? selectedResult
+    : withOtherEnvironmentIssues(selectedResult, text, catalog);
   const result = redactConfigFindings(completeResult, text);
   return { ...result, warnings: withoutAllowedWarnings(result.warnings, result.allow) };
 };
 
 /** Parses the configuration of the environment and service that this job selects. */
 const parseConfigForCurrentJob = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
+  const entries = listDeploymentEntries(text);
+  if (entries.length < 2) return parseConfigForOneDeployment(text, catalog);
+  return parseGroupConfig(text, entries, (memberText) => parseConfigForOneDeployment(memberText, catalog));
+};
+
+const parseConfigForOneDeployment = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const findings: CollectedFindings = { issues: [], warnings: [] };
   const reader = createConfigReader(text, findings);
   if (text.shadowedFile !== undefined)

@@ -47,6 +47,8 @@ export interface ApplicationSpec {
 }
 
 export const MAX_APPLICATION_CHANGES = 2_000;
+/** The most Deployments that one step releases. Their rollouts must fit in one ConfigMap. */
+export const MAX_GROUP_SIZE = 30;
 
 /**
  * A reference to an object that a release creates, changes or deletes. A cluster-scoped object has the namespace ''.
@@ -127,6 +129,10 @@ const migrationSchema = z.object({
  */
 export type PlannedMigration = Infer<typeof migrationSchema>;
 
+/** A Deployment, with the digest of the pod template to which a statement about it applies. */
+const deploymentVersionSchema = z.object({ name: textSchema, template: textSchema });
+export type DeploymentVersion = Infer<typeof deploymentVersionSchema>;
+
 export const applicationSchema = z.object({
   /**
    * The input that defines the released objects. It is `followers` whenever the release uses neither `helm` nor
@@ -158,6 +164,16 @@ export const applicationSchema = z.object({
    * template.
    */
   restartsStable: flagSchema,
+  /** All Deployments that `deployment` names, if it names several. Each gets the release record. */
+  group: z.array(objectNameSchema).max(MAX_GROUP_SIZE).exactOptional(),
+  /** True if another Deployment's rollout runs the release's tasks. This plan then lists no changes or migrations. */
+  followsLead: flagSchema,
+  /** The Deployment that owns the key which encrypts the previous versions of objects. If unset, stable does. */
+  keyOwner: objectNameSchema.exactOptional(),
+  /** The other Deployments that get a new version without a canary. */
+  untested: z.array(deploymentVersionSchema).exactOptional(),
+  /** The other Deployments that read a changed ConfigMap or Secret, and are not restarted. */
+  staleReaders: z.array(deploymentVersionSchema).exactOptional(),
   /** True if this release creates stable, or retries a first release that did not complete. */
   isFirst: flagSchema,
   /** The Helm release. Unset if the application is not released with `helm`. */
@@ -241,7 +257,15 @@ export const generatedDocumentsSchema = z.array(
 export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
 
 export const releaseRecordSchema = z.object({
-  ...applicationSchema.pick({ via: true, digest: true, isFirst: true, keptConfig: true }).shape,
+  ...applicationSchema.pick({
+    via: true,
+    digest: true,
+    isFirst: true,
+    keptConfig: true,
+    keyOwner: true,
+    untested: true,
+    staleReaders: true,
+  }).shape,
   /** The digest of stable's pod template. Unset while stable is still being created. */
   template: textSchema.exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),

@@ -176,6 +176,8 @@ const stageSchema = z.object({
    * interval is over. In a stage that runs tasks such as a Helm upgrade, it is when those tasks last reported a result.
    */
   countedUntil: instantSchema,
+  /** When this rollout last waited for the other Deployments of its release. The stage's timeout restarts then. */
+  waitedForGroupAt: instantSchema.exactOptional(),
 });
 export type Stage = Infer<typeof stageSchema>;
 
@@ -499,6 +501,11 @@ export const rolloutSchema = z.object({
 export interface Rollout extends Infer<typeof rolloutSchema> {
   /** The latest status from Flagger or Argo Rollouts, if one of them runs the release. This field is not saved. */
   readonly followed?: FollowedReleaseState;
+  /**
+   * In a release of several Deployments, the rollout of each one that changes. The other fields then repeat the member
+   * that decides the status. Only the members are saved.
+   */
+  readonly members?: readonly Rollout[];
 }
 
 export type UnanalysedPeriod = Rollout['unwatched'][number];
@@ -546,6 +553,8 @@ export type RolloutEvent = { readonly now: Ms } & (
   | { readonly kind: 'cancel-requested'; readonly wayBackSent: boolean }
   /** The number of ready canary pods has just dropped. */
   | { readonly kind: 'pods-lost' }
+  /** Another Deployment of the same release had an event. */
+  | { readonly kind: 'group-changed' }
   | { readonly kind: 'lock-lost'; readonly how: string }
 );
 

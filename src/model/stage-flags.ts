@@ -114,6 +114,8 @@ interface OptionalStageFlags {
    * Such a stage waits for stable, which can take minutes.
    */
   readonly mayFailOver?: true;
+  /** True if, in a release of several Deployments, the other members wait for the lead's write before their own. */
+  readonly followsLead?: true;
   /** True if the canary starts to drain when the stage ends. */
   readonly precedesDrain?: true;
 
@@ -379,6 +381,7 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     mayFailOver: true,
   },
   'update-stable': {
+    followsLead: true,
     metrics: 'off',
     needsReadyCanary: false,
     readsPods: false,
@@ -410,6 +413,7 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     isReportedAsStableUpdate: true,
   },
   'revert-stable': {
+    followsLead: true,
     metrics: 'off',
     needsReadyCanary: false,
     readsPods: true,

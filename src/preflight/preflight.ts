@@ -113,7 +113,8 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const findings = [...routing.value.findings];
 
   // 5. Read the routes and the workload's objects, and check that the router can split these routes.
-  const routeRead = await readRoutesAndWorkload(input, routing.value.target, selection, discoveryCache);
+  const routedTarget = { ...routing.value.target, ...(spec.group && { group: spec.group }) };
+  const routeRead = await readRoutesAndWorkload(input, routedTarget, selection, discoveryCache);
   if (!routeRead.ok) return reject([...findings, ...routeRead.problem]);
   const { target, cache } = routeRead.value;
   const routeFindings = checkRoutesCanBeSplit(spec, router, target, cache);

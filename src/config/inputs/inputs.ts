@@ -87,7 +87,8 @@ const INPUT_TABLE = [
         name: 'deployment',
         type: 'string',
         example: 'checkout',
-        description: 'The name of the stable Deployment, or `ksvc/NAME` for a Knative Service.',
+        description:
+          'The name of the stable Deployment, or `ksvc/NAME` for a Knative Service. With `helm` or `apply`, a comma-separated list releases several together.',
         details:
           'Optional for `status` and `sweep`, which then cover the namespace, and when `manifest` has only one Deployment. Selects the entry of `services` in the config file.',
       }),

@@ -37,6 +37,30 @@ export const APPLICATION_CATALOG = {
     'invalid-config',
     'The chart or the manifests do not have the Deployment that `deployment` names, or have it in another namespace. Name the Deployment that gets the canary.',
   ),
+  'service-without-canary': defineWarningRule(
+    'invalid-config',
+    'The release changes a Deployment that serves traffic, and `deployment` does not name it. It gets an ordinary rolling update. Add it to `deployment`.',
+  ),
+  'released-without-canary': defineErrorRule(
+    'invalid-config',
+    "The step for another Deployment has already released this one's version, without a canary. Name both Deployments in one step.",
+  ),
+  'config-reader-not-restarted': defineWarningRule(
+    'invalid-config',
+    'Another workload reads a ConfigMap or Secret that the release changes, and is not restarted. Release it too, or restart it.',
+  ),
+  'service-override-hidden': defineWarningRule(
+    'invalid-config',
+    "An input of a step with several Deployments overrides a key in the config file's `services`. Move the input to the top level of the file.",
+  ),
+  'deployments-share-service': defineErrorRule(
+    'invalid-config',
+    'Two Deployments in `deployment` are behind one Service, so their canaries cannot get separate weights. Name only one of them, or give each its own Service.',
+  ),
+  'rollback-released-apart': defineErrorRule(
+    'nothing-to-roll-back',
+    '`command: rollback` names several Deployments that were last released separately. Roll back one at a time.',
+  ),
   'application-other-namespace': defineErrorRule(
     'invalid-config',
     'An object in `apply` or `migrations` names another namespace than the release has. Remove it from the object, or remove the input `namespace`.',

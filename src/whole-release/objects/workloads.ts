@@ -1,7 +1,9 @@
 // Reads and updates the pod template, images and readiness of the workload kinds that run pods.
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { findStatusCondition } from '../../kube/objects/conditions.ts';
+import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import { getImageRepository } from '../../kube/objects/image-name.ts';
+import type { ObjectRef } from '../../kube/objects/objects.ts';
 import { DEPLOYMENT, getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ContainerImage } from '../../model/plan.ts';
 import { asArray, asCount, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
@@ -153,3 +155,8 @@ export const formatPodLabelSelector = (object: KubeObject): string =>
   Object.entries(asRecord(asRecord(asRecord(object['spec'])['selector'])['matchLabels']))
     .map(([key, value]) => `${key}=${String(value)}`)
     .join(',');
+
+export const workloadReadsConfig = (workload: KubeObject | null, ref: Pick<ObjectRef, 'kind' | 'name'>): boolean =>
+  listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(workload)).some((config) =>
+    isSameConfigMapOrSecret(config, ref),
+  );

@@ -11,14 +11,17 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
+import type { PlannedApplication } from '../../model/application.ts';
 import type { ImageChange, Manifest, PlannedChart, Spec } from '../../model/spec.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import type { PreflightResult } from '../../preflight/preflight.ts';
+import type { ReadyPreflight } from '../../preflight/preflight.ts';
 import { asRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
+import { adaptCopiesToOtherCanaries } from '../../workloads/deployment/canary/group-copies.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../objects/record.ts';
 import { listWorkloadImages, matchImagesByRepository, withPodTemplateAnnotation } from '../objects/workloads.ts';
+import type { PlannedCanary } from './named-deployments.ts';
 import type { ApplicationPlan } from './plan.ts';
 import type { PlanningContext } from './planning.ts';
 
@@ -69,24 +72,24 @@ const addHelmChartToRolloutSpec = (
 };
 
 /**
- * Builds the configuration with which pre-flight plans the canary. Returns null for a first release or if stable's pods
- * do not change, because there is then nothing for a canary to test.
+ * Builds the configuration with which pre-flight plans one canary. `planning.spec` must be that Deployment's own.
+ * Returns null if no entry of `image` is for stable.
  */
 export const buildRolloutSpecFromReleasePlan = (
   planning: PlanningContext,
   applicationPlan: ApplicationPlan,
+  { next, restartsStable }: PlannedCanary,
 ): Spec | null => {
   const { rolloutId, namespace } = planning;
   const spec = addHelmChartToRolloutSpec(planning, applicationPlan);
-  const { plan, main } = applicationPlan;
-  if (plan.isFirst === true || !plan.changes.some(({ when }) => when === 'canary')) return null;
+  const { plan } = applicationPlan;
   if (plan.undoes !== undefined) return spec;
-  if (main === null) {
+  if (next === null) {
     const images = selectImagesForStable(planning, applicationPlan);
     return images.length === 0 ? null : { ...spec, images };
   }
   const deployment = withoutServerSetFields(
-    plan.restartsStable ? withPodTemplateAnnotation(main, CONFIG_VERSION_ANNOTATION, rolloutId) : main,
+    restartsStable ? withPodTemplateAnnotation(next, CONFIG_VERSION_ANNOTATION, rolloutId) : next,
   );
   const start = { line: 1, column: 1 };
   const places = { deployment: start, namespace: start, selector: start, template: start };
@@ -164,28 +167,47 @@ export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, { items, p
  */
 const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
 
-export const addReleasePlanToPreflightResult = (
-  preflightResult: PreflightResult,
+export const withoutTemplateOnlyFindings = (
+  findings: readonly Finding[],
+  { plan }: ApplicationPlan,
+): readonly Finding[] =>
+  findings.filter(
+    ({ rule }) => !TEMPLATE_ONLY_RULES.includes(rule) || (rule === 'helm-managed' && plan.via !== 'helm'),
+  );
+
+const buildMemberApplicationPlan = (
+  { plan, canaries }: ApplicationPlan,
+  member: ReadyPreflight,
+  members: readonly ReadyPreflight[],
+): PlannedApplication => {
+  const { target, yieldsToHelm } = member.plan;
+  const restartsStable = canaries.some((canary) => canary.ref.name === target.deployment && canary.restartsStable);
+  const ownFields = {
+    ...(restartsStable && { restartsStable }),
+    ...(plan.helm && yieldsToHelm && { helm: { ...plan.helm, ownsRoute: yieldsToHelm } }),
+  };
+  if (member === members[0]) return { ...plan, ...ownFields };
+  return { ...plan, ...ownFields, changes: [], migrations: [], followsLead: true };
+};
+
+/** Adds the release's other objects, warnings and permissions to the plan of each canary. */
+export const addReleasePlanToMembers = (
+  members: readonly ReadyPreflight[],
   { spec }: PlanningContext,
   applicationPlan: ApplicationPlan,
-): PreflightResult => {
-  if (preflightResult.kind === 'unchanged') return preflightResult;
-  const { plan, warnings, permissions } = applicationPlan;
-  const isTemplateOnlyFinding = ({ rule }: Finding): boolean =>
-    TEMPLATE_ONLY_RULES.includes(rule) && (plan.via === 'helm' || rule !== 'helm-managed');
-  const findings = [...warnings, ...preflightResult.findings.filter((finding) => !isTemplateOnlyFinding(finding))];
-  if (preflightResult.kind !== 'ready') return { ...preflightResult, findings };
-  const { yieldsToHelm: ownsRoute, ...rolloutPlan } = preflightResult.plan;
-  const { manifest, ...target } = rolloutPlan.target;
-  const plannedApplication =
-    plan.helm !== undefined && ownsRoute ? { ...plan, helm: { ...plan.helm, ownsRoute } } : plan;
-  // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a
-  // rollback by a pod template that has no manifest hash.
-  const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
-  return {
-    ...preflightResult,
-    findings,
-    permissions: [...preflightResult.permissions, ...permissions],
-    plan: { ...rolloutPlan, target: { ...target, ...version, application: plannedApplication } },
-  };
-};
+): readonly ReadyPreflight[] =>
+  members.map((member) => {
+    const { yieldsToHelm: _yieldsToHelm, ...rolloutPlan } = member.plan;
+    const others = members.filter((other) => other !== member).map(({ plan, seen }) => ({ ...plan, cache: seen }));
+    const { manifest, ...target } = adaptCopiesToOtherCanaries(rolloutPlan.target, others);
+    // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a
+    // rollback by a pod template that has no manifest hash.
+    const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
+    const application = buildMemberApplicationPlan(applicationPlan, member, members);
+    return {
+      ...member,
+      findings: [...applicationPlan.warnings, ...withoutTemplateOnlyFindings(member.findings, applicationPlan)],
+      permissions: [...members.flatMap(({ permissions }) => permissions), ...applicationPlan.permissions],
+      plan: { ...rolloutPlan, target: { ...target, ...version, application } },
+    };
+  });

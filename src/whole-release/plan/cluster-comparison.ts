@@ -12,6 +12,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import { mergePermissions } from '../../kube/objects/rbac.ts';
 import type { PlannedMigration } from '../../model/application.ts';
+import { listNamedDeployments } from '../../model/group.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { ResultOrFindings } from '../source.ts';
@@ -32,15 +33,18 @@ import { listPermissionsForPlannedChanges } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { type Deletions, listConfigForRollback, planPruning } from './prune.ts';
 
-export const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
+const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
   createObjectRef(DEPLOYMENT, namespace, spec.deployment);
 
+/** A rollback of several Deployments may remove one that the last release added. */
+const listRequiredDeployments = ({ spec }: PlanningContext): readonly string[] =>
+  spec.command === 'rollback' && spec.group !== undefined ? [] : listNamedDeployments(spec);
+
 const checkReleaseContainsDeployment = (
-  planning: PlanningContext,
+  { name, namespace }: Pick<ObjectRef, 'name' | 'namespace'>,
   { via, undoes, rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
 ): readonly Finding[] => {
-  const { name, namespace } = buildStableDeploymentRefForPlanning(planning);
   const deployments = refs.filter(({ kind }) => kind === 'Deployment');
   const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
   if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace))
@@ -96,7 +100,9 @@ export const compareReleaseObjectsWithCluster = async (
   const refs = releaseObjects.flatMap((object) => locate.value(object) ?? []);
   const findings = [
     ...unknownKindFindings,
-    ...checkReleaseContainsDeployment(planning, desiredRelease, refs),
+    ...listRequiredDeployments(planning).flatMap((name) =>
+      checkReleaseContainsDeployment({ name, namespace }, desiredRelease, refs),
+    ),
     ...checkObjectNamespaces(planning, desiredRelease, locate.value),
   ];
   if (findings.length > 0) return problem(findings);

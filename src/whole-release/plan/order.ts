@@ -1,24 +1,24 @@
-// Pure functions that decide when each change is applied, and which ConfigMaps and Secrets are copied for the canary.
-import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import type { ObjectRef } from '../../kube/objects/objects.ts';
 import { getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ApplicationChange, ConfigCopy } from '../../model/application.ts';
-import { asRecord, toCanonicalJson } from '../../util/shape.ts';
+import { asArray, asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { computePodTemplateDigest } from '../objects/record.ts';
 import {
   getWorkloadPodSpec,
   isRollingWorkloadKind,
-  listWorkloadImages,
   matchImagesByRepository,
   serviceSelectsWorkload,
+  workloadReadsConfig,
 } from '../objects/workloads.ts';
 import type { PlannedObject } from './compare.ts';
 
 export interface OrderingInput {
   readonly items: readonly PlannedObject[];
-  /** The Deployment that gets the canary, as it will be after the release. */
-  readonly main: KubeObject | null;
-  readonly stable: KubeObject | null;
+  /** The Deployments in `deployment`, as they will be after the release. */
+  readonly apps: readonly KubeObject[];
+  /** The same Deployments as they are now. */
+  readonly stables: readonly KubeObject[];
   /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver: (live: KubeObject) => boolean;
   readonly namespace: string;
@@ -26,6 +26,13 @@ export interface OrderingInput {
   readonly migrations: readonly KubeObject[];
   readonly routeKinds: readonly ResourceKind[];
   readonly rolloutId: string;
+}
+
+export interface ReleaseOrder {
+  readonly changes: readonly ApplicationChange[];
+  readonly copies: readonly ConfigCopy[];
+  /** The ConfigMaps and Secrets whose content changes for pods that are running. */
+  readonly changedConfig: readonly ObjectRef[];
 }
 
 /**
@@ -49,23 +56,15 @@ const getApplyOrderRank = ({ ref }: Pick<ApplicationChange, 'ref'>): number => {
   return ['apps', 'batch'].includes(getApiGroup(ref)) ? 101 : 100;
 };
 
-const workloadRunsAppImage = ({ main }: OrderingInput, workload: KubeObject): boolean =>
-  matchImagesByRepository(
-    workload,
-    listWorkloadImages(main)
-      .filter(createAppContainerMatcher(main))
-      .map(({ image }) => image),
-  ).length > 0;
-
 /**
- * Creates a predicate that matches the app's container, which is taken to be the first container of the Deployment that
- * gets the canary. Init containers and sidecars do not identify the app, because databases and other apps use the same
- * images.
+ * Returns the image of an app's first container. Init containers and sidecars do not identify the app, because
+ * databases and other apps use the same images.
  */
-const createAppContainerMatcher =
-  (main: KubeObject | null) =>
-  ({ container }: { readonly container: string }): boolean =>
-    container === asRecord([getWorkloadPodSpec(main)['containers']].flat()[0])['name'];
+const getAppImage = (app: KubeObject): string =>
+  asString(asRecord(asArray(getWorkloadPodSpec(app)['containers'])[0])['image']) ?? '';
+
+const workloadRunsAppImage = ({ apps }: OrderingInput, workload: KubeObject): boolean =>
+  matchImagesByRepository(workload, apps.map(getAppImage)).length > 0;
 
 /**
  * True if a new object must be created before the canary starts. Besides config and other prerequisites, that includes
@@ -73,7 +72,8 @@ const createAppContainerMatcher =
  * image.
  */
 const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObject): boolean => {
-  if (ref.apiVersion === 'v1' && ref.kind === 'Service') return !serviceSelectsWorkload(next, ordering.main);
+  if (ref.apiVersion === 'v1' && ref.kind === 'Service')
+    return !ordering.apps.some((app) => serviceSelectsWorkload(next, app));
   if (!isRollingWorkloadKind(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
   return (
     !workloadRunsAppImage(ordering, next) &&
@@ -88,24 +88,20 @@ const isAutoscalerOrRouteObject = ({ routeKinds }: OrderingInput, { ref }: Plann
 const serializeConfigData = (config: KubeObject): string =>
   toCanonicalJson([config['data'] ?? {}, config['binaryData'] ?? {}]);
 
-const workloadReadsConfig = (workload: KubeObject | null, { ref }: PlannedObject): boolean =>
-  listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(workload)).some((config) =>
-    isSameConfigMapOrSecret(config, ref),
-  );
+const isReadByAny = (workloads: readonly KubeObject[], { ref }: PlannedObject): boolean =>
+  workloads.some((workload) => workloadReadsConfig(workload, ref));
 
 /**
  * Lists a release's changes in the order in which they are applied. The Deployment that gets the canary is not
  * included.
  */
-export const orderReleaseObjectChanges = (
-  ordering: OrderingInput,
-): { readonly changes: readonly ApplicationChange[]; readonly copies: readonly ConfigCopy[] } => {
-  const { items, main, stable, isLeftOver, namespace, migrations, rolloutId } = ordering;
+export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder => {
+  const { items, apps, stables, isLeftOver, namespace, migrations, rolloutId } = ordering;
   // New objects that the canary needs are applied before it starts. An object that a rolled-back release left behind
   // counts as new, unless it is a ConfigMap or Secret that stable reads.
   const earlyItems = items.filter(
     (item) =>
-      (item.live === null || (isLeftOver(item.live) && !workloadReadsConfig(stable, item))) &&
+      (item.live === null || (isLeftOver(item.live) && !isReadByAny(stables, item))) &&
       isNeededBeforeCanary(ordering, item),
   );
   const changedConfig = items
@@ -119,7 +115,7 @@ export const orderReleaseObjectChanges = (
     );
   const chooseApplyPhase = (item: PlannedObject): ApplicationChange['when'] => {
     if (earlyItems.includes(item)) return 'before';
-    if (changedConfig.includes(item) && workloadReadsConfig(main, item)) return 'canary';
+    if (changedConfig.includes(item) && isReadByAny(apps, item)) return 'canary';
     return isAutoscalerOrRouteObject(ordering, item) ? 'last' : 'after';
   };
   const writes = items
@@ -143,11 +139,11 @@ export const orderReleaseObjectChanges = (
     .filter(
       ({ next }) =>
         workloadRunsAppImage(ordering, next) &&
-        changedConfig.some((configItem) => workloadReadsConfig(next, configItem)),
+        changedConfig.some((configItem) => workloadReadsConfig(next, configItem.ref)),
     )
     .map(({ ref }): ApplicationChange => ({ ref, action: 'restart', when: 'after' }));
   const copies = changedConfig
-    .filter((item) => [main, ...migrations].some((workload) => workloadReadsConfig(workload, item)))
+    .filter((item) => isReadByAny([...apps, ...migrations], item))
     .map(
       ({ ref: { kind, name } }): ConfigCopy => ({
         kind: kind === 'Secret' ? 'Secret' : 'ConfigMap',
@@ -155,5 +151,9 @@ export const orderReleaseObjectChanges = (
         copy: truncateNameWithHash(`${name}-canary-${rolloutId.slice(0, 8).toLowerCase()}`, 253),
       }),
     );
-  return { changes: [...writes.toSorted((a, b) => getApplyOrderRank(a) - getApplyOrderRank(b)), ...restarts], copies };
+  return {
+    changes: [...writes.toSorted((a, b) => getApplyOrderRank(a) - getApplyOrderRank(b)), ...restarts],
+    copies,
+    changedConfig: changedConfig.map(({ ref }) => ref),
+  };
 };

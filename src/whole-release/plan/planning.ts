@@ -12,12 +12,18 @@ export interface PlanningContext {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
-  /** The live stable Deployment, or null if it does not exist yet. */
+  /** The first Deployment in `deployment` that exists, or null if none exists yet. */
   readonly stable: KubeObject | null;
+  /** The live Deployments of the namespace. */
+  readonly deployments: readonly KubeObject[];
+  /** The live Services of the namespace. */
+  readonly services: readonly KubeObject[];
   readonly signal: AbortSignal;
 }
 
-export interface DesiredRelease extends ReleaseSource, Pick<PlannedApplication, 'via' | 'undoes' | 'helm' | 'isFirst'> {
+export interface DesiredRelease
+  extends ReleaseSource,
+    Pick<PlannedApplication, 'via' | 'undoes' | 'keyOwner' | 'helm' | 'isFirst'> {
   /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */

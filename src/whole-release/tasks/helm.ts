@@ -54,14 +54,17 @@ const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boole
 /**
  * Reads stable after a failed Helm command, to find out which version it runs. Helm's exit code does not show that.
  * `--atomic` may have restored the old version, or `--wait` may have failed on another workload after stable was
- * updated.
+ * updated. If only some of several Deployments were updated, all go back.
  */
 const classifyHelmFailure = async (context: TaskContext, text: string): Promise<TaskResult> => {
-  const stable = await readLiveObject(context, context.stable);
-  if (!stable.ok) return stable.problem;
-  if (context.rollout !== null && isStableUpdated(context, stable.value))
-    return { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason };
-  return { ...createTaskFailure('promote-failed', text), undoes: true };
+  const undoResult = { ...createTaskFailure('promote-failed', text), undoes: true } as const;
+  if (context.rollout === null) return undoResult;
+  for (const rollout of context.members) {
+    const stable = await readLiveObject(context, { ...context.stable, name: rollout.target.deployment });
+    if (!stable.ok) return stable.problem;
+    if (!isStableUpdated({ ...context, rollout }, stable.value)) return undoResult;
+  }
+  return { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason };
 };
 
 /**
@@ -333,9 +336,14 @@ const adoptHelmPodTemplate = async (context: TaskContext): Promise<TaskResult> =
   return { kind: 'done', template: template as Json, note };
 };
 
+export const buildAdoptTemplateTask = (context: TaskContext): Task => ({
+  key: 'adopt',
+  run: () => adoptHelmPodTemplate(context),
+});
+
 export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => {
   const tasks: Task[] = [{ key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) }];
-  if (context.rollout !== null) tasks.push({ key: 'adopt', run: () => adoptHelmPodTemplate(context) });
+  if (context.rollout !== null) tasks.push(buildAdoptTemplateTask(context));
   return tasks;
 };
 

@@ -66,7 +66,7 @@ export const createDesiredManifestLookup = async (
  * template is already the new one, and its ReplicaSet has the old one.
  */
 export const buildApplyRequest = (
-  { plan, stable }: TaskContext,
+  { plan, stable, members }: TaskContext,
   ref: ObjectRef,
   desired: KubeObject,
   live: KubeObject | null,
@@ -75,7 +75,8 @@ export const buildApplyRequest = (
   if (live === null) return buildCreateObjectRequest(ref, withLastAppliedAnnotation(desired));
   const next = simulateKubectlApply(desired, live);
   if (buildMergePatchRequest(ref, live, next) === null) return null;
-  const isStable = ref.kind === stable.kind && ref.name === stable.name;
+  const stableNames = [stable.name, ...members.map(({ target }) => target.deployment)];
+  const isStable = ref.kind === stable.kind && stableNames.includes(ref.name);
   const previous = readLastAppliedConfig(live) ?? (isStable ? null : withoutServerSetFields(live));
   return buildMergePatchRequest(
     ref,

@@ -23,7 +23,7 @@ import {
   buildReportObjectsLeftByRollbackTask,
 } from './early-objects.ts';
 import { buildRemoveOwnFieldManagerTask } from './hand-over.ts';
-import { buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
+import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { isJobOrPod } from './job-state.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
 import {
@@ -62,11 +62,15 @@ const listMigrationPhaseTasks = (context: TaskContext, when: PlannedMigration['w
   ];
 };
 
+const withoutDuplicateRefs = (refs: readonly ObjectRef[]): readonly ObjectRef[] => [
+  ...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values(),
+];
+
 const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly ObjectRef[] => {
   const refs = changes
     .filter(({ ref, action }) => isRollingWorkloadKind(ref) && action !== 'delete')
     .map(({ ref }) => ref);
-  return [...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values()];
+  return withoutDuplicateRefs(refs);
 };
 
 /**
@@ -75,16 +79,18 @@ const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly O
  */
 const listRemoveOwnFieldManagerTasks = (context: TaskContext, step: string): readonly Task[] => {
   if (context.plan.helm === undefined) return [];
-  const target = context.rollout?.target;
   const refs = [context.stable];
   if (step === 'promote') refs.push(...listChangesInPhases(context, 'before').map(({ ref }) => ref));
-  // The action's field manager is removed from the routes and autoscalers only if the Helm chart contains the route or
-  // the autoscaler. Otherwise this rollout still manages the route's weights.
-  if (context.plan.helm.ownsRoute) {
-    const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
-    refs.push(...(target?.routes ?? []), ...scalers);
+  for (const { target } of context.members) {
+    const isOwnTarget = target.deployment === context.stable.name;
+    if (step !== 'promote' && !isOwnTarget) continue;
+    refs.push({ ...context.stable, name: target.deployment });
+    // The action's field manager is removed from the routes and autoscalers only if the Helm chart contains the route or
+    // the autoscaler. Otherwise this rollout still manages the route's weights.
+    if (target.application?.helm?.ownsRoute)
+      refs.push(...target.routes, ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []));
   }
-  return refs.map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
+  return withoutDuplicateRefs(refs).map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
 };
 
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
@@ -186,12 +192,19 @@ const listCleanUpTasks = (
   return tasks;
 };
 
+/** The lead runs the release's tasks. Another member only takes care of the objects that its own rollout wrote. */
+const listFollowerTasks = (context: TaskContext, step: ApplicationStep): readonly Task[] => {
+  if (step === 'promote' && context.plan.helm !== undefined) return [buildAdoptTemplateTask(context)];
+  return step === 'clean-up' ? listRemoveOwnFieldManagerTasks(context, step) : [];
+};
+
 export const listTasksForReleasePhase = (
   context: TaskContext,
   step: ApplicationStep,
   progress: ApplicationProgress,
   isRolledBack: boolean,
 ): readonly Task[] => {
+  if (context.plan.followsLead) return listFollowerTasks(context, step);
   switch (step) {
     case 'prepare':
       return listTasksBeforeCanary(context);

@@ -17,6 +17,8 @@ export interface TaskContext {
   readonly readyMs: Ms;
   /** The rollout's plan, or null for a release without a canary. */
   readonly rollout: Plan | null;
+  /** The plans of all Deployments that have a canary, including this rollout's. */
+  readonly members: readonly Plan[];
   readonly log: (text: string) => void;
 }
 
