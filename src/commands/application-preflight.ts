@@ -3,17 +3,16 @@
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../findings/allow.ts';
 import type { Finding } from '../findings/finding.ts';
 import { createFinding, hasErrors } from '../findings/finding.ts';
-import { hasMovingTag } from '../kube/objects/image-name.ts';
-import type { KubeObject, ResourceKind } from '../kube/objects/objects.ts';
-import { createListRef, createObjectRef, DEPLOYMENT, formatObjectRef, SERVICE } from '../kube/objects/objects.ts';
+import type { KubeObject } from '../kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT, formatObjectRef, SERVICE } from '../kube/objects/objects.ts';
 import { describeApplicationChanges } from '../model/application.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../model/group.ts';
+import type { Spec } from '../model/spec.ts';
 import { withDiscoveryCache } from '../preflight/path-kinds.ts';
 import type { PreflightResult, ReadyPreflight } from '../preflight/preflight.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../util/batches.ts';
 import { ok, problem } from '../util/units.ts';
-import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
 import {
   addReleasePlanToMembers,
   buildRolloutSpecFromReleasePlan,
@@ -24,7 +23,9 @@ import { checkReleasedByOtherStep } from '../whole-release/plan/other-deployment
 import type { ApplicationPlan } from '../whole-release/plan/plan.ts';
 import { planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
 import type { PlanningContext } from '../whole-release/plan/planning.ts';
+import { listLiveObjects } from '../whole-release/plan/planning.ts';
 import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback-effect.ts';
+import { checkServiceChanges } from '../whole-release/plan/service-ports.ts';
 import type { ResultOrFindings } from '../whole-release/source.ts';
 import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
 import { createApplicationLogger } from './application.ts';
@@ -46,34 +47,6 @@ export type ReleasePreflight = Exclude<PreflightResult, ReadyPreflight> | Canary
 
 type PreflightRunner = (input: ReleaseInput) => Promise<PreflightResult>;
 
-/**
- * Warns about tags such as `latest`. The manifests still name the same image, so a new build pushed under that tag is
- * not released.
- */
-const checkMovingTags = (deployment: KubeObject | null): readonly Finding[] =>
-  listWorkloadImages(deployment)
-    .filter(({ image }) => hasMovingTag(image))
-    .map(({ image }) =>
-      createFinding(
-        'image-mutable-tag',
-        'image',
-        `If ${image} was pushed again, that build was not released`,
-        'Give each build its own tag, such as the commit, or use its digest',
-      ),
-    );
-
-/** Lists the objects of a kind. Without permission the list is empty, and the pre-flight checks report that. */
-const listLiveObjects = async (
-  { cluster, cancelled }: ReleaseInput,
-  kind: ResourceKind,
-  namespace: string,
-): Promise<ResultOrFindings<readonly KubeObject[]>> => {
-  const result = await cluster.list(createListRef(kind, namespace), cancelled);
-  if (result.kind === 'ok') return ok(result.value);
-  if (result.kind === 'missing' || result.kind === 'forbidden') return ok([]);
-  return problem([toApiErrorFinding(result, `${kind.plural} in ${namespace}`, cluster.server)]);
-};
-
 const readPlanningContext = async (
   input: ReleaseInput,
   namespace: string,
@@ -87,14 +60,15 @@ const readPlanningContext = async (
     else if (result.kind !== 'missing')
       return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
   }
+  const context = { application: files, spec, namespace, rolloutId, signal };
   const [deployments, services] = await Promise.all([
-    listLiveObjects(input, DEPLOYMENT, namespace),
-    listLiveObjects(input, SERVICE, namespace),
+    listLiveObjects(context, DEPLOYMENT),
+    listLiveObjects(context, SERVICE),
   ]);
   if (!deployments.ok) return deployments;
   if (!services.ok) return services;
   return ok({
-    ...{ application: files, spec, namespace, rolloutId, signal },
+    ...context,
     stable: stables[0] ?? null,
     deployments: [...stables, ...deployments.value.filter(({ metadata }) => !names.includes(metadata.name))],
     services: services.value,
@@ -114,6 +88,9 @@ export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'fin
   const memberSpec = { ...settings.spec, namespace: spec.namespace, application: spec.application };
   return { ...input, ...adapters, ...fields, spec: memberSpec };
 };
+
+const applyAllowInput = (findings: readonly Finding[], { surroundings: { allow } }: Spec): readonly Finding[] =>
+  withoutAllowedWarnings(downgradeAllowedErrors(findings, allow), allow);
 
 const checkMembersHaveOwnServices = (members: readonly ReadyPreflight[]): readonly Finding[] => {
   const targets = members.map(({ plan }) => plan.target).filter(({ canaryService }) => canaryService !== null);
@@ -141,7 +118,14 @@ const checkCanaries = async (
     const { name } = canary.ref;
     const memberInput = selectMemberInput(input, name);
     const spec = buildRolloutSpecFromReleasePlan({ ...planning, spec: memberInput.spec }, applicationPlan, canary);
-    const result = spec === null ? null : await runPreflight({ ...memberInput, spec, cluster });
+    let result = spec === null ? null : await runPreflight({ ...memberInput, spec, cluster });
+    if (result?.kind === 'ready') {
+      const findings = [
+        ...result.findings,
+        ...applyAllowInput(checkServiceChanges(applicationPlan, canary, result.plan), memberInput.spec),
+      ];
+      result = hasErrors(findings) ? { kind: 'rejected', findings } : { ...result, findings };
+    }
     const findings = result === null || result.kind === 'unchanged' ? [] : result.findings;
     return { name, result, messages: withoutTemplateOnlyFindings(findings, applicationPlan) };
   });
@@ -154,21 +138,10 @@ const checkCanaries = async (
 
 const planWithoutCanary = (planning: PlanningContext, applicationPlan: ApplicationPlan): ReleasePreflight => {
   const { spec } = planning;
-  const { allow } = spec.surroundings;
   const { named, plan, hasChanges } = applicationPlan;
-  const findings = downgradeAllowedErrors(
-    named.flatMap((deployment) => checkReleasedByOtherStep(planning, deployment, applicationPlan)),
-    allow,
-  );
-  const warnings = [...applicationPlan.warnings, ...withoutAllowedWarnings(findings, allow)];
+  const findings = named.flatMap((deployment) => checkReleasedByOtherStep(planning, deployment, applicationPlan));
+  const warnings = [...applicationPlan.warnings, ...applyAllowInput(findings, spec)];
   if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
-  if (!plan.isFirst && spec.command !== 'rollback')
-    warnings.push(
-      ...withoutAllowedWarnings(
-        named.flatMap(({ item }) => checkMovingTags(item?.next ?? null)),
-        allow,
-      ),
-    );
   if (!hasChanges) return { kind: 'unchanged', left: warnings };
   const directPlan = toPlanWithoutCanary(plan, listNamedDeployments(spec));
   return { kind: 'direct', planned: { ...applicationPlan, plan: directPlan, warnings } };
@@ -196,7 +169,8 @@ export const runReleasePreflight = async (
   );
   if (!planResult.ok) return { kind: 'rejected', findings: planResult.problem };
   if (planResult.value === null) return checkOnlyDeployment();
-  const warnings = withoutAllowedWarnings(planResult.value.warnings, spec.surroundings.allow);
+  const warnings = applyAllowInput(planResult.value.warnings, spec);
+  if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
   const applicationPlan = { ...planResult.value, warnings };
 
   const members = await checkCanaries(input, planning.value, applicationPlan, runPreflight);

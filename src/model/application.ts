@@ -12,6 +12,7 @@ import {
   objectNameSchema,
   textSchema,
 } from './schema.ts';
+import { portChangeSchema } from './service-ports.ts';
 
 /**
  * The `helm`, `apply` and related inputs as the user wrote them. They are parsed later, once the files and the cluster
@@ -84,6 +85,8 @@ const configCopySchema = z.object({
   name: objectNameSchema,
   /** The name of the ConfigMap's or Secret's copy, which the canary's pods read. */
   copy: objectNameSchema,
+  /** True if the original is a Helm hook, which `helm upgrade` does not write. */
+  isHook: flagSchema,
 });
 /**
  * A copy of a ConfigMap or Secret. The canary's pods read the object called `copy` instead of the one called `name`.
@@ -133,6 +136,10 @@ export type PlannedMigration = Infer<typeof migrationSchema>;
 const deploymentVersionSchema = z.object({ name: textSchema, template: textSchema });
 export type DeploymentVersion = Infer<typeof deploymentVersionSchema>;
 
+/** A moving tag such as `latest`, with the digest that pods ran under it. */
+const imagePinSchema = z.object({ image: textSchema, digest: z.string().regex(/^[a-z0-9]+:[0-9a-f]+$/) });
+export type ImagePin = Infer<typeof imagePinSchema>;
+
 export const applicationSchema = z.object({
   /**
    * The input that defines the released objects. It is `followers` whenever the release uses neither `helm` nor
@@ -174,6 +181,16 @@ export const applicationSchema = z.object({
   untested: z.array(deploymentVersionSchema).exactOptional(),
   /** The other Deployments that read a changed ConfigMap or Secret, and are not restarted. */
   staleReaders: z.array(deploymentVersionSchema).exactOptional(),
+  /** The existing objects, such as a Role, that get the release's additions before the canary starts. */
+  extensions: z.array(applicationRefSchema).max(MAX_APPLICATION_CHANGES).exactOptional(),
+  /** The Services of the canaries' Deployments whose ports change. */
+  portChanges: z.array(portChangeSchema).exactOptional(),
+  /** The workloads whose size an autoscaler sets, and which the files' `replicas` must not shrink. */
+  autoscaled: z.array(applicationRefSchema).exactOptional(),
+  /** The builds that the previous version runs under moving tags. A rollback needs them. */
+  previousBuilds: z.array(imagePinSchema).exactOptional(),
+  /** In a rollback, the builds that are released in place of moving tags. */
+  pins: z.array(imagePinSchema).exactOptional(),
   /** True if this release creates stable, or retries a first release that did not complete. */
   isFirst: flagSchema,
   /** The Helm release. Unset if the application is not released with `helm`. */
@@ -184,8 +201,8 @@ export const applicationSchema = z.object({
       revision: countSchema,
       rollbackTo: countSchema.exactOptional(),
       /**
-       * True if the Helm chart contains the route or the autoscaler. The rollout then restores both before Helm runs,
-       * because Helm would overwrite the canary weights or fail on them.
+       * True if Helm runs last, because the chart contains the route or the autoscaler, or removes stable's Service or
+       * one of its ports.
        */
       ownsRoute: flagSchema,
       /** True if Helm uses server-side apply for this release. */
@@ -237,9 +254,9 @@ export const NO_APPLICATION_PROGRESS: ApplicationProgress = { started: {}, done:
 
 /**
  * The phases of a release with the `helm`, `apply` or `followers` input. `promote` and `revert` run before stable's pod
- * template is written.
+ * template is written. `upgrade` exists only if Helm runs last.
  */
-export type ApplicationStep = 'prepare' | 'promote' | 'revert' | 'finish' | 'clean-up';
+export type ApplicationStep = 'prepare' | 'promote' | 'upgrade' | 'revert' | 'finish' | 'clean-up';
 
 /**
  * The first rendering of each object in which a Helm chart generates values, such as random passwords. These are stored
@@ -265,6 +282,7 @@ export const releaseRecordSchema = z.object({
     keyOwner: true,
     untested: true,
     staleReaders: true,
+    previousBuilds: true,
   }).shape,
   /** The digest of stable's pod template. Unset while stable is still being created. */
   template: textSchema.exactOptional(),
@@ -300,7 +318,7 @@ const MAX_LISTED_CHANGES = 50;
  * rollout.
  */
 export const describeApplicationChanges = (plan: PlannedApplication): readonly string[] => {
-  const { changes, migrations, copies } = plan;
+  const { changes, migrations, copies, extensions = [] } = plan;
   const describeChanges = (phases: readonly ApplicationChange['when'][]): readonly string[] => {
     const phaseChanges = changes.filter((change) => phases.includes(change.when));
     const texts = phaseChanges
@@ -315,7 +333,14 @@ export const describeApplicationChanges = (plan: PlannedApplication): readonly s
   ];
   const isTested = changes.some(({ when }) => when === 'canary');
   const groups = [
-    [isTested ? 'Before the canary' : 'First', [...describeChanges(['before']), ...describeMigrations('before')]],
+    [
+      isTested ? 'Before the canary' : 'First',
+      [
+        ...describeChanges(['before']),
+        ...extensions.map(({ kind, name }) => `add to ${kind} ${name}`),
+        ...describeMigrations('before'),
+      ],
+    ],
     [
       `Tested by the canary${copies.length > 0 ? ', with its own copy of the config' : ''}`,
       describeChanges(['canary']),

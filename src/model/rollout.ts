@@ -80,9 +80,6 @@ const STAGE_NAMES = [
   'all-traffic',
   'full-load',
   'commit',
-  'yield-traffic',
-  'yield-route',
-  'yield-autoscaler',
   'read-stable',
   'await-stable',
   'update-stable',
@@ -92,6 +89,9 @@ const STAGE_NAMES = [
   'revert-stable',
   'return-some',
   'return-all',
+  'hand-over-route',
+  'hand-over-autoscaler',
+  'helm-upgrade',
   'keep-canary',
   'keep-capacity',
   // Stages of the `rolling-back` phase.
@@ -136,8 +136,13 @@ export type TerminalPhase = Exclude<Phase, OpenPhase>;
 /** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
 export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
+/** In these stages, bbafa646 returned traffic to the old version before Helm ran. Stable had not been updated yet. */
+const removedStageSchema = z
+  .enum(['yield-traffic', 'yield-route', 'yield-autoscaler'])
+  .transform((): StageName => 'update-stable');
+
 const stageSchema = z.object({
-  name: z.enum(STAGE_NAMES),
+  name: z.enum(STAGE_NAMES).or(removedStageSchema),
   /** When the stage began. */
   since: instantSchema,
   /** Whether this stage's write has succeeded yet, and when. */

@@ -48,6 +48,8 @@ export interface Spec extends FollowedSpec {
    * Deployment.
    */
   readonly chart?: PlannedChart;
+  /** The Services whose target ports the release changes together with the pods. Set once its files have been read. */
+  readonly retargetedServices?: readonly string[];
   readonly deployment: string;
   /** All Deployments that the `deployment` input names, if it names several. Each has a spec of its own. */
   readonly group?: readonly string[];

@@ -46,6 +46,8 @@ export interface WorkloadRequest {
   readonly version: RequestedVersion;
   /** Set if the canary is not compared with stable, so that stable's pods need not be ready. */
   readonly skipsAnalysis?: true;
+  /** The Services whose target ports the release changes together with the pods. */
+  readonly retargetedServices?: readonly string[];
   /**
    * How traffic is split: by a proxy for each request, or by pod count. With `pods`, the named Service is meant to
    * select the pods of both stable and the canary.

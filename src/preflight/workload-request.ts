@@ -29,6 +29,7 @@ export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: Worklo
   left: [],
   service: spec.service,
   version: getRequestedVersion(spec),
+  ...(spec.retargetedServices && { retargetedServices: spec.retargetedServices }),
   ...(spec.skipsAnalysis && { skipsAnalysis: true }),
   ...(spec.preview === undefined ? {} : { preview: spec.preview }),
   ...(usesServicePlaceholder(spec) ? { metricsByService: true } : {}),

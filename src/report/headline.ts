@@ -309,8 +309,7 @@ const describeCanaryShare = (rollout: Rollout): InlineText => {
 const describePromotionStage = (rollout: Rollout): InlineText => {
   const shareText = describeCanaryShare(rollout);
   const { stage } = rollout;
-  if (hasStageFlag(stage, 'isHelmHandover'))
-    return inlineText`${shareText}returning traffic to stable before Helm runs`;
+  if (hasStageFlag(stage, 'isHelmHandover')) return inlineText`${shareText}running Helm`;
   if (hasStageFlag(stage, 'awaitsUserDeploy'))
     return inlineText`${shareText}waiting for stable to run the analysed image`;
   if (hasStageFlag(stage, 'isReportedAsStableUpdate')) return inlineText`${shareText}updating stable`;

@@ -10,7 +10,7 @@ import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
 import type { Plan, PlannedStep, Target } from '../model/plan.ts';
-import { findWhyStableServesDuringUpdate } from '../model/serving.ts';
+import { doesHelmRunLast } from '../model/serving.ts';
 import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { roundOffFloatError } from '../promql/arithmetic.ts';
@@ -231,6 +231,7 @@ const describeRolloutPolicies = (plan: Plan): readonly string[] => {
     describePlannedPodHealthCheck(plan),
     describePlannedLogsCheck(plan),
     describeInPlacePromotion(plan),
+    doesHelmRunLast(plan) ? inlineText`Helm runs last, once stable has the new version and all traffic.` : null,
     describePlannedPreview(plan),
     describePlannedSmokeTests(plan),
     describePlannedLoad(plan),
@@ -251,8 +252,6 @@ const describePlannedSmokeTests = ({ smoke = [], abilities }: Plan): InlineText 
 
 const describeInPlacePromotion = (plan: Plan): InlineText | null => {
   const lastStep = plan.steps.at(-1);
-  if (findWhyStableServesDuringUpdate(plan) === 'helm')
-    return inlineText`The chart has the route or the autoscaler, so all traffic returns to stable before Helm runs. Users get the old version until stable's rolling update has replaced it.`;
   if (!isStableUpdatedInPlace(plan) || lastStep === undefined) return null;
   return inlineText`After the last step stable is updated in place, by its own rolling update, while the canary keeps ${formatWeight(lastStep.weight)} (${inlineCode('promote-at: last-step')}).`;
 };

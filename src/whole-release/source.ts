@@ -70,6 +70,13 @@ export const listManifestObjects = ({
   ...migrations.filter(({ origin }) => origin === 'release').map(({ object }) => object),
 ];
 
+/** Lists the ConfigMaps and Secrets that are pre-upgrade hooks and stay afterwards, so that the app can read them too. */
+export const listConfigHooks = (hooks: readonly SourceMigration[] = []): readonly KubeObject[] =>
+  hooks
+    .filter(({ when, deleteOn }) => when === 'before' && !deleteOn.includes('succeeded'))
+    .map(({ object }) => object)
+    .filter(({ apiVersion, kind }) => apiVersion === 'v1' && (kind === 'ConfigMap' || kind === 'Secret'));
+
 /** Turns all of a chart's hooks into migrations, so that the action runs them and Helm runs none. */
 export const withHooksAsMigrations = <Input extends ReleaseSource>(source: Input): Input => {
   const { chart, migrations } = source;

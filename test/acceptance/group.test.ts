@@ -142,7 +142,7 @@ test("analyses each service with its own metrics, and reports under the first on
     expect(release.result.reason).toMatch(/^api: /);
     expect(new Set(team.github.statuses.map(({ context }) => context))).toEqual(new Set(['canary-rollout/shop/web']));
     for (const name of GROUP_SERVICES) expect(release.summary).toContain(`| \`${name}\` |`);
-    console.log(release.summary, (await team.deploy(buildGroupRelease('2'), { command: 'plan' })).summary);
+    process.stdout.write(release.summary + (await team.deploy(buildGroupRelease('2'), { command: 'plan' })).summary);
   }));
 
 test('releases services that share one route', () => {

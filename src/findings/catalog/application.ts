@@ -23,7 +23,7 @@ export const APPLICATION_CATALOG = {
   ),
   'helm-hook-changes-config': defineWarningRule(
     'invalid-config',
-    'A pre-upgrade hook replaces a ConfigMap or Secret that stable reads, so stable gets the change untested. Give the hook an object of its own.',
+    'A pre-upgrade hook replaces a ConfigMap or Secret that stable reads. It is immutable, or the new version does not read it, so it cannot be tested in a copy. Give the hook an object of its own.',
   ),
   'program-not-installed': defineErrorRule(
     'invalid-config',
@@ -60,6 +60,38 @@ export const APPLICATION_CATALOG = {
   'rollback-released-apart': defineErrorRule(
     'nothing-to-roll-back',
     '`command: rollback` names several Deployments that were last released separately. Roll back one at a time.',
+  ),
+  'target-port-moves': defineWarningRule(
+    'invalid-config',
+    "The release changes the `targetPort` of stable's Service. Routed requests are safe, but other clients lose some while stable is updated. To avoid that, first release a named `targetPort`.",
+  ),
+  'target-port-shared': defineErrorRule(
+    'invalid-config',
+    'The release changes the `targetPort` of a Service that must reach both versions, as with `route: replicas`, `route: selector` or `promote-at: last-step`. First release a named `targetPort`, then change the number.',
+  ),
+  'service-address-removed': defineWarningRule(
+    'invalid-config',
+    "The release removes stable's Service or one of its ports, so requests fail until their route or client has switched. To lose none, add the new one first, and remove the old one in the next release.",
+  ),
+  'replicas-left-to-autoscaler': defineNoteRule(
+    'autoscaler',
+    '`replicas` in the chart or manifests would shrink a workload that an autoscaler has grown, so its current size is kept. Remove `replicas` from the files.',
+  ),
+  'rollback-resets-replicas': defineWarningRule(
+    'autoscaler',
+    "`helm rollback` shrinks an autoscaled workload to the earlier revision's `replicas` for a moment. To avoid that, release the earlier commit.",
+  ),
+  'rollback-build-unknown': defineErrorRule(
+    'nothing-to-roll-back',
+    'The app has a moving tag such as `latest`, and the build that it ran before is not on record. Release that build by its digest.',
+  ),
+  'policy-after-canary': defineWarningRule(
+    'policy-mismatch',
+    'A NetworkPolicy could block running pods, so the canary runs without it. If the new version needs it, release the policy first.',
+  ),
+  'prerequisite-after-canary': defineErrorRule(
+    'invalid-config',
+    'The canary or a new backend cannot start without a Secret or key that only the promotion would add. Add it in one release, and use it in the next.',
   ),
   'application-other-namespace': defineErrorRule(
     'invalid-config',

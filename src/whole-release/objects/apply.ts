@@ -2,6 +2,7 @@
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { toGoEscapedJson } from '../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
+import type { UnknownRecord } from '../../util/shape.ts';
 import { asRecord, isRecord, parseJson, toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { KUBECTL_APPLY_MANAGER, withoutDroppedFields } from './managed-fields.ts';
@@ -74,3 +75,8 @@ export const buildMergePatchRequest = (
   const body = { ...patch, metadata: { ...asRecord(patch['metadata']), ...precondition } } as Json;
   return { verb: 'patch', ref, contentType: 'application/merge-patch+json', body };
 };
+
+export const withSpecFields = (object: KubeObject, fields: UnknownRecord): KubeObject => ({
+  ...object,
+  spec: { ...asRecord(object['spec']), ...fields },
+});

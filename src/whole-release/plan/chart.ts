@@ -21,7 +21,13 @@ import {
   isHookRetainedOnRollback,
   selectObjectsToKeepOnHelmRollback,
 } from '../objects/retention.ts';
-import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
+import {
+  computeReleaseDigest,
+  listConfigHooks,
+  type ReleaseSource,
+  type ResultOrFindings,
+  withHooksAsMigrations,
+} from '../source.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
 import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
 import { listChartHookJobs } from './jobs.ts';
@@ -40,7 +46,8 @@ export const buildPendingRevisionFinding = (
     `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
   );
 
-type RenderedSource = ReleaseSource & Pick<DesiredRelease, 'rendered' | 'warnings'> & { readonly rollbackTo?: number };
+type RenderedSource = ReleaseSource &
+  Pick<DesiredRelease, 'rendered' | 'warnings' | 'configHooks'> & { readonly rollbackTo?: number };
 
 const loadRollbackRevision = async (
   { application, rolloutId }: PlanningContext,
@@ -56,12 +63,13 @@ const loadRollbackRevision = async (
   }
   const revision = await application.readRevision(helm, target.number);
   if (!revision.ok) return revision;
-  const { objects, release } = revision.value;
+  const { objects, release, configHooks } = revision.value;
   return ok({
     objects,
     migrations: [],
     digest: computeReleaseDigest(rolloutId),
     rendered: release,
+    configHooks,
     rollbackTo: target.number,
   });
 };
@@ -144,6 +152,7 @@ export const readDesiredHelmRelease = async (
   return ok({
     ...desiredSource,
     via: 'helm',
+    configHooks: desiredSource.configHooks ?? listConfigHooks(chart?.hooks),
     helm: {
       release: helm.command.release,
       revision: latestRevision?.number ?? 0,

@@ -15,7 +15,9 @@ import type { PlannedMigration } from '../../model/application.ts';
 import { listNamedDeployments } from '../../model/group.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { ok, problem } from '../../util/units.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
 import type { ResultOrFindings } from '../source.ts';
+import { findAutoscaledWorkloads, withAutoscaledSize } from './autoscaled.ts';
 import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
 import {
   buildObjectErrorFinding,
@@ -31,6 +33,7 @@ import { planMigrations } from './jobs.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
 import { listPermissionsForPlannedChanges } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { findPermissiveNewPolicies } from './prerequisites.ts';
 import { type Deletions, listConfigForRollback, planPruning } from './prune.ts';
 
 const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
@@ -66,6 +69,11 @@ const checkReleaseContainsDeployment = (
 export interface ClusterComparison {
   readonly items: readonly PlannedObject[];
   readonly deletions: Deletions;
+  /** The autoscaled workloads, with the size that the files would have given them. */
+  readonly autoscaled: readonly PlannedObject[];
+  /** The ConfigMaps and Secrets that are Helm hooks. */
+  readonly configHooks: readonly PlannedObject[];
+  readonly permissivePolicies: readonly PlannedObject[];
   readonly migrations: readonly PlannedMigration[];
   readonly permissions: readonly Permission[];
 }
@@ -92,7 +100,11 @@ export const compareReleaseObjectsWithCluster = async (
 ): Promise<ResultOrFindings<ClusterComparison>> => {
   const { application, namespace, signal, stable } = planning;
   const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
-  const locate = await createObjectRefResolver(planning, [...releaseObjects, ...(desiredRelease.installed ?? [])]);
+  const locate = await createObjectRefResolver(planning, [
+    ...releaseObjects,
+    ...(desiredRelease.installed ?? []),
+    ...(desiredRelease.configHooks ?? []),
+  ]);
   if (!locate.ok) return locate;
   const unknownKindFindings = releaseObjects
     .filter((object) => locate.value(object) === null)
@@ -146,19 +158,35 @@ export const compareReleaseObjectsWithCluster = async (
   if (!deletions.ok) return problem([...errors, ...deletions.problem]);
   if (hasErrors(errors)) return problem(errors);
 
+  const autoscaled = await findAutoscaledWorkloads(planning, desiredRelease, readResult.items, deletions.value.deleted);
+  if (!autoscaled.ok) return autoscaled;
+  const items = readResult.items.map((item) => (autoscaled.value.includes(item) ? withAutoscaledSize(item) : item));
+  const hooks = await readLiveObjectsAndDiff(
+    planning,
+    { via: 'helm', merge: withStringDataEncoded },
+    (desiredRelease.configHooks ?? []).map((object) => ({ ref: resolveObjectRef(object), object })),
+  );
+  if (hooks.problems.length > 0)
+    return problem(hooks.problems.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)));
+
   const mayBeMissing =
     stable === null ||
     readResult.items.some(
       ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
     );
   const isLenient = desiredRelease.via === 'helm' && desiredRelease.rendered?.isServerSide !== true;
-  const dryRun = await dryRunPlannedObjects(planning, [...readResult.items, ...dryRuns], { isLenient, mayBeMissing });
+  const dryRun = await dryRunPlannedObjects(planning, [...items, ...dryRuns], { isLenient, mayBeMissing });
   if (dryRun.findings.length > 0) return problem(dryRun.findings);
   const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
   if (conflicts.length > 0) return problem(conflicts);
+  const permissivePolicies = await findPermissiveNewPolicies(planning, dryRun.items);
+  if (!permissivePolicies.ok) return permissivePolicies;
   return ok({
+    permissivePolicies: permissivePolicies.value,
     items: dryRun.items.slice(0, readResult.items.length),
     deletions: deletions.value,
+    autoscaled: autoscaled.value,
+    configHooks: hooks.items,
     migrations,
     permissions,
   });

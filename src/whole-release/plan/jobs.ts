@@ -1,12 +1,16 @@
 // Plans which migrations and hooks a release runs, and in which order.
 import { createFinding, type Finding } from '../../findings/finding.ts';
+import { isSameConfigMapOrSecret } from '../../kube/objects/config-names.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
+import { toCacheKey } from '../../kube/objects/objects.ts';
+import type { ConfigCopy } from '../../model/application.ts';
 import { listJobsAfterPromotion, type PlannedApplication, type PlannedMigration } from '../../model/application.ts';
 import { asCount, asRecord } from '../../util/shape.ts';
 import { readSyncWave } from '../annotated-jobs.ts';
 import { buildCreateObjectRequest } from '../objects/apply.ts';
 import { isFirstReleaseDue } from '../objects/record.ts';
-import { isJobKind } from '../objects/workloads.ts';
+import { serializeConfigData } from '../objects/secret-data.ts';
+import { isJobKind, workloadReadsConfig } from '../objects/workloads.ts';
 import type { SourceMigration } from '../source.ts';
 import { type PlannedObject, withNameAndNamespace } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
@@ -96,3 +100,34 @@ export const checkJobSchedule = ({ migrations }: DesiredRelease, plan: PlannedAp
   }
   return findings;
 };
+
+/**
+ * Moves the hooks that the canary tests in a copy behind the promotion. The other hooks read the copies, so they get
+ * the same content as from Helm.
+ */
+export const withTestedHooksDeferred = (
+  migrations: readonly PlannedMigration[],
+  copies: readonly ConfigCopy[],
+): readonly PlannedMigration[] =>
+  migrations.flatMap((migration) => {
+    if (!copies.some((copy) => copy.isHook && isSameConfigMapOrSecret(copy, migration.ref))) return [migration];
+    return migration.when === 'before' ? [{ ...migration, when: 'after' }] : [];
+  });
+
+export const checkHooksReplacingStableConfig = (
+  stables: readonly (KubeObject | null)[],
+  configHooks: readonly PlannedObject[],
+  { migrations }: PlannedApplication,
+): readonly Finding[] =>
+  configHooks
+    .filter(({ live, next }) => serializeConfigData(live) !== serializeConfigData(next))
+    .filter(({ ref }) => stables.some((stable) => workloadReadsConfig(stable, ref)))
+    .filter(({ ref }) => migrations.some((hook) => hook.when === 'before' && toCacheKey(hook.ref) === toCacheKey(ref)))
+    .map(({ ref }) =>
+      createFinding(
+        'helm-hook-changes-config',
+        'helm',
+        `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It is replaced before the canary starts, and a rollback does not restore it`,
+        'Give the hook an object of its own',
+      ),
+    );

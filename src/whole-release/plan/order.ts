@@ -2,16 +2,17 @@ import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import type { ObjectRef } from '../../kube/objects/objects.ts';
 import { getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ApplicationChange, ConfigCopy } from '../../model/application.ts';
-import { asArray, asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { computePodTemplateDigest } from '../objects/record.ts';
+import { serializeConfigData } from '../objects/secret-data.ts';
 import {
-  getWorkloadPodSpec,
+  getAppImage,
   isRollingWorkloadKind,
   matchImagesByRepository,
   serviceSelectsWorkload,
   workloadReadsConfig,
 } from '../objects/workloads.ts';
 import type { PlannedObject } from './compare.ts';
+import { listPortChanges, listRemovedServicePorts } from './service-ports.ts';
 
 export interface OrderingInput {
   readonly items: readonly PlannedObject[];
@@ -24,6 +25,10 @@ export interface OrderingInput {
   readonly namespace: string;
   /** The migration Jobs that read the new ConfigMaps and Secrets. */
   readonly migrations: readonly KubeObject[];
+  /** The ConfigMaps and Secrets that are Helm hooks. */
+  readonly configHooks: readonly PlannedObject[];
+  /** The new NetworkPolicies that block no running pod. */
+  readonly permissivePolicies: readonly PlannedObject[];
   readonly routeKinds: readonly ResourceKind[];
   readonly rolloutId: string;
 }
@@ -56,13 +61,6 @@ const getApplyOrderRank = ({ ref }: Pick<ApplicationChange, 'ref'>): number => {
   return ['apps', 'batch'].includes(getApiGroup(ref)) ? 101 : 100;
 };
 
-/**
- * Returns the image of an app's first container. Init containers and sidecars do not identify the app, because
- * databases and other apps use the same images.
- */
-const getAppImage = (app: KubeObject): string =>
-  asString(asRecord(asArray(getWorkloadPodSpec(app)['containers'])[0])['image']) ?? '';
-
 const workloadRunsAppImage = ({ apps }: OrderingInput, workload: KubeObject): boolean =>
   matchImagesByRepository(workload, apps.map(getAppImage)).length > 0;
 
@@ -72,6 +70,7 @@ const workloadRunsAppImage = ({ apps }: OrderingInput, workload: KubeObject): bo
  * image.
  */
 const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObject): boolean => {
+  if (ordering.permissivePolicies.some((policy) => policy.ref === ref)) return true;
   if (ref.apiVersion === 'v1' && ref.kind === 'Service')
     return !ordering.apps.some((app) => serviceSelectsWorkload(next, app));
   if (!isRollingWorkloadKind(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
@@ -85,9 +84,6 @@ const isAutoscalerOrRouteObject = ({ routeKinds }: OrderingInput, { ref }: Plann
   AUTOSCALER_KINDS.includes(ref.kind) ||
   routeKinds.some((kind) => kind.kind === ref.kind && getApiGroup(kind) === getApiGroup(ref));
 
-const serializeConfigData = (config: KubeObject): string =>
-  toCanonicalJson([config['data'] ?? {}, config['binaryData'] ?? {}]);
-
 const isReadByAny = (workloads: readonly KubeObject[], { ref }: PlannedObject): boolean =>
   workloads.some((workload) => workloadReadsConfig(workload, ref));
 
@@ -98,27 +94,35 @@ const isReadByAny = (workloads: readonly KubeObject[], { ref }: PlannedObject): 
 export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder => {
   const { items, apps, stables, isLeftOver, namespace, migrations, rolloutId } = ordering;
   // New objects that the canary needs are applied before it starts. An object that a rolled-back release left behind
-  // counts as new, unless it is a ConfigMap or Secret that stable reads.
+  // counts as new. Config that stable already refers to, as `optional`, is tested in a copy instead.
   const earlyItems = items.filter(
     (item) =>
-      (item.live === null || (isLeftOver(item.live) && !isReadByAny(stables, item))) &&
+      (item.live === null || isLeftOver(item.live)) &&
+      !isReadByAny(stables, item) &&
       isNeededBeforeCanary(ordering, item),
   );
-  const changedConfig = items
+  // A hook that is immutable can only be replaced, so it runs like any other hook.
+  const testedHooks = ordering.configHooks.filter(
+    (hook) => isReadByAny(stables, hook) && isReadByAny(apps, hook) && hook.live?.['immutable'] !== true,
+  );
+  const changedConfig = [...items, ...testedHooks]
     .filter((item) => !earlyItems.includes(item))
     .filter(
       ({ ref, live, next }) =>
         ref.apiVersion === 'v1' &&
         ref.namespace === namespace &&
-        live !== null &&
         serializeConfigData(live) !== serializeConfigData(next),
     );
+  const changedHooks = testedHooks.filter((hook) => changedConfig.includes(hook));
   const chooseApplyPhase = (item: PlannedObject): ApplicationChange['when'] => {
     if (earlyItems.includes(item)) return 'before';
     if (changedConfig.includes(item) && isReadByAny(apps, item)) return 'canary';
-    return isAutoscalerOrRouteObject(ordering, item) ? 'last' : 'after';
+    // A Service that loses a port changes right before the routes, which may still send to that port.
+    const losesPort =
+      stables.flatMap((stable) => listPortChanges([item], stable)).flatMap(listRemovedServicePorts).length > 0;
+    return losesPort || isAutoscalerOrRouteObject(ordering, item) ? 'last' : 'after';
   };
-  const writes = items
+  const writes = [...items, ...changedHooks]
     .filter((item) => item.request !== null || earlyItems.includes(item))
     .map(
       (item): ApplicationChange => ({
@@ -149,6 +153,7 @@ export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder
         kind: kind === 'Secret' ? 'Secret' : 'ConfigMap',
         name,
         copy: truncateNameWithHash(`${name}-canary-${rolloutId.slice(0, 8).toLowerCase()}`, 253),
+        ...(changedHooks.some(({ ref }) => ref.kind === kind && ref.name === name) && { isHook: true }),
       }),
     );
   return {

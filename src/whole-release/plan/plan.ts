@@ -1,67 +1,44 @@
 // Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
 // cluster.
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import type { Permission, ResourceKind } from '../../kube/objects/objects.ts';
-import {
-  type ApplicationChange,
-  MAX_APPLICATION_CHANGES,
-  type PlannedApplication,
-  type PlannedMigration,
-} from '../../model/application.ts';
+import { type ApplicationChange, MAX_APPLICATION_CHANGES, type PlannedApplication } from '../../model/application.ts';
 import { ok, problem } from '../../util/units.ts';
 import { isFirstReleaseDue, readReleaseRecord } from '../objects/record.ts';
-import { getWorkloadPodSpec, isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
+import { isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
 import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
+import { checkAutoscaledReplicas } from './autoscaled.ts';
 import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
 import type { PlannedObject } from './compare.ts';
 import { loadDesiredRelease } from './desired-release.ts';
-import { checkJobSchedule } from './jobs.ts';
+import { checkHooksReplacingStableConfig, checkJobSchedule, withTestedHooksDeferred } from './jobs.ts';
+import { planMovingTags } from './moving-tags.ts';
 import type { NamedDeployment, PlannedCanary } from './named-deployments.ts';
-import { findNamedDeployments, planCanary } from './named-deployments.ts';
+import { findNamedDeployments, isRolledBackWithStable, planCanary } from './named-deployments.ts';
 import type { ReleaseOrder } from './order.ts';
 import { orderReleaseObjectChanges } from './order.ts';
 import type { OtherDeployments } from './other-deployments.ts';
 import { findAffectedOtherDeployments } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
 import { buildRollbackIncompleteFinding } from './rollback.ts';
 
 export interface ApplicationPlan {
   readonly plan: PlannedApplication;
   /** Every object of the release, whether or not it changes. */
   readonly items: readonly PlannedObject[];
+  readonly configHooks: readonly PlannedObject[];
   /** The Deployments in `deployment`. */
   readonly named: readonly NamedDeployment[];
   /** Those of the named Deployments that get a canary. */
   readonly canaries: readonly PlannedCanary[];
   /** False if the cluster already matches the release, so there is nothing to do. */
   readonly hasChanges: boolean;
+  /** The findings about the release as a whole. An error among them rejects it, unless `allow` accepts that. */
   readonly warnings: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
-
-const checkHooksReplacingStableConfig = (
-  { stable }: PlanningContext,
-  migrations: readonly PlannedMigration[],
-): readonly Finding[] =>
-  migrations
-    .filter(
-      ({ ref, when, replaces }) =>
-        when === 'before' &&
-        replaces &&
-        listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(stable)).some((config) =>
-          isSameConfigMapOrSecret(config, ref),
-        ),
-    )
-    .map(({ ref }) =>
-      createFinding(
-        'helm-hook-changes-config',
-        'helm',
-        `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It is replaced before the canary starts, and a rollback does not restore it`,
-        'Give the hook an object of its own',
-      ),
-    );
 
 interface PlannedChanges extends ReleaseOrder, Pick<ApplicationPlan, 'named' | 'canaries'> {}
 
@@ -77,7 +54,7 @@ const isRetryOfIncompleteRelease = ({ stable, spec }: PlanningContext): boolean 
 const planChanges = (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
-  { items, deletions }: ClusterComparison,
+  { items, deletions, configHooks, permissivePolicies }: ClusterComparison,
   routeKinds: readonly ResourceKind[],
 ): PlannedChanges => {
   const { via } = desiredRelease;
@@ -89,6 +66,8 @@ const planChanges = (
   const order = orderReleaseObjectChanges({
     ...planning,
     items: otherItems,
+    configHooks: isFirst ? [] : configHooks,
+    permissivePolicies,
     apps: [
       ...apps.flatMap(({ item, live }) => item?.next ?? live ?? []),
       ...otherItems.filter(({ live }) => isRolledBackWithStable(planning, live)).map(({ next }) => next),
@@ -139,7 +118,7 @@ const buildReleasePlanFromClusterDiff = (
 ): ApplicationPlan => {
   const { stable, spec } = planning;
   const { via, digest, undoes, helm } = desiredRelease;
-  const { items, migrations, deletions, permissions } = comparison;
+  const { items, deletions, permissions, autoscaled, configHooks } = comparison;
   const plannedChanges = planChanges(planning, desiredRelease, comparison, routeKinds);
   const { changes, copies, named, canaries } = plannedChanges;
   const isFirst = isFirstRelease(planning, desiredRelease);
@@ -148,6 +127,8 @@ const buildReleasePlanFromClusterDiff = (
       ? NO_OTHER_DEPLOYMENTS
       : findAffectedOtherDeployments(planning, { ...plannedChanges, items });
 
+  const migrations = withTestedHooksDeferred(comparison.migrations, copies);
+  const extensions = listExtensions(items, changes);
   const { keptConfig = [] } = deletions;
   const keyOwner = desiredRelease.keyOwner ?? (spec.group && stable?.metadata.name);
   const plan: PlannedApplication = {
@@ -156,6 +137,8 @@ const buildReleasePlanFromClusterDiff = (
     ...(helm !== undefined && { helm }),
     ...(isFirst && { isFirst }),
     ...(keptConfig.length > 0 && { keptConfig }),
+    ...(extensions.length > 0 && { extensions }),
+    ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
     ...(spec.group !== undefined && { group: spec.group }),
     ...(keyOwner !== undefined && { keyOwner }),
     ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
@@ -170,13 +153,18 @@ const buildReleasePlanFromClusterDiff = (
   const warnings = [
     ...(desiredRelease.warnings ?? []),
     ...deletions.warnings,
-    ...checkHooksReplacingStableConfig(planning, migrations),
+    ...checkHooksReplacingStableConfig(
+      named.map(({ live }) => live),
+      configHooks,
+      plan,
+    ),
+    ...autoscaled.flatMap((workload) => checkAutoscaledReplicas(desiredRelease, workload)),
     ...(via === 'apply' ? checkFieldsOfOtherApplyManagers(items) : []),
     ...checkRollbackKeepsMigrations(planning),
     ...others.warnings,
     ...checkJobSchedule(desiredRelease, plan),
   ];
-  return { plan, items, named, canaries, hasChanges, warnings, permissions };
+  return { plan, items, configHooks, named, canaries, hasChanges, warnings, permissions };
 };
 
 /**
@@ -194,8 +182,11 @@ export const planMultiObjectRelease = async (
   if (!comparison.ok) return comparison;
   const applicationPlan = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds);
   const { changes, migrations, copies } = applicationPlan.plan;
-  if (changes.length <= MAX_APPLICATION_CHANGES && Math.max(migrations.length, copies.length) <= 200)
-    return ok(applicationPlan);
+  if (changes.length <= MAX_APPLICATION_CHANGES && Math.max(migrations.length, copies.length) <= 200) {
+    const movingTags = await planMovingTags(planning, applicationPlan);
+    const warnings = [...applicationPlan.warnings, ...movingTags.findings, ...checkLatePrerequisites(applicationPlan)];
+    return ok({ ...applicationPlan, plan: { ...applicationPlan.plan, ...movingTags.fields }, warnings });
+  }
   const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
   return problem([
     createFinding('application-too-large', desiredResult.value.via, message, 'Release a part of it in a separate step'),
@@ -231,6 +222,8 @@ export const toPlanWithoutCanary = (plan: PlannedApplication, deployments: reado
     migrations,
     changes: orderedChanges,
     copies: migrations.length === 0 ? [] : plan.copies,
+    extensions:
+      plan.extensions?.filter(({ kind }) => migrations.length > 0 || kind === 'CustomResourceDefinition') ?? [],
   };
   if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
   // If the action writes no object before `helm upgrade`, Helm may generate the chart's random values itself. The

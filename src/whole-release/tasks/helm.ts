@@ -22,6 +22,7 @@ import { formatObjectName } from '../plan/compare.ts';
 import { listManifestObjects, type ReleaseSource } from '../source.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
+import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
 import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
 import {
@@ -51,6 +52,13 @@ const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boole
   hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplate &&
   stableRunsAnalysedImages(context, stable);
 
+const hasHelmMadeRevision = async (context: TaskContext, helmPlan: HelmPlan): Promise<boolean> => {
+  const history = await findHelmClientForPlannedRelease(context)?.readHistory();
+  if (history?.ok) return history.value.some(({ number }) => number > helmPlan.revision);
+  const earlierRun = await waitForEarlierHelmRun(context, helmPlan);
+  return earlierRun.ok && earlierRun.value.ownRevision !== null;
+};
+
 /**
  * Reads stable after a failed Helm command, to find out which version it runs. Helm's exit code does not show that.
  * `--atomic` may have restored the old version, or `--wait` may have failed on another workload after stable was
@@ -59,6 +67,8 @@ const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boole
 const classifyHelmFailure = async (context: TaskContext, text: string): Promise<TaskResult> => {
   const undoResult = { ...createTaskFailure('promote-failed', text), undoes: true } as const;
   if (context.rollout === null) return undoResult;
+  // If Helm runs last, stable has the new version even if Helm never began. It must not be ahead of Helm's history.
+  if (context.plan.helm?.ownsRoute && !(await hasHelmMadeRevision(context, context.plan.helm))) return undoResult;
   for (const rollout of context.members) {
     const stable = await readLiveObject(context, { ...context.stable, name: rollout.target.deployment });
     if (!stable.ok) return stable.problem;
@@ -210,29 +220,33 @@ const rollBackHelmRelease = async (
     .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
     .map(({ ref }) => ref);
   for (const ref of keptRefs) context.log(`Keeping ${formatObjectName(ref)}, which \`helm rollback\` would delete`);
-  return runWithTemporaryKeepPolicy(context, keptRefs, () =>
+  const autoscaled = await readAutoscaledWorkloads(context);
+  if (!autoscaled.ok) return autoscaled.problem;
+  const result = await runWithTemporaryKeepPolicy(context, keptRefs, () =>
     runHelmRollbackWithRetry(context, helm, rollback, current.value, target.value),
   );
+  const correction = await correctWorkloadsAfterRollback(context, autoscaled.value);
+  return correction.kind === 'done' ? result : correction;
 };
 
 /**
- * Renders the chart with the random values, such as passwords, that it generated during planning. Returns null if no
- * substitution is needed, because Helm's own rendering already has those values.
+ * Renders the chart with the random values, such as passwords, that it generated during planning, and with the current
+ * size of autoscaled workloads. Returns null if Helm's own rendering already has those values.
  */
-const renderChartWithSavedGeneratedValues = async (
+const renderChartWithKeptValues = async (
   context: TaskContext,
   helm: HelmClient,
-  { chart }: ReleaseSource,
+  { chart, objects }: ReleaseSource,
+  autoscaled: readonly LiveObject[],
 ): AsyncHelmResult<RenderedManifests | null> => {
-  if (chart === undefined || context.plan.helm?.hasGenerated !== true) return ok(null);
+  const resized = listResizedDocuments(context, objects, autoscaled);
+  const generated = context.plan.helm?.hasGenerated === true ? (chart?.generated ?? []) : [];
+  const documents = [...resized, ...generated.filter(({ id }) => !resized.some((document) => document.id === id))];
+  if (chart === undefined || documents.length === 0) return ok(null);
   const renderResult = await helm.render(chart.isInstall);
   if (!renderResult.ok) return renderResult;
   if (renderResult.value === null) return ok(null);
-  const release = await restoreSavedDocumentsInHelmRelease(
-    context.application.tools,
-    renderResult.value,
-    chart.generated,
-  );
+  const release = await restoreSavedDocumentsInHelmRelease(context.application.tools, renderResult.value, documents);
   if (release === renderResult.value) return ok(null);
   return ok({
     manifest: release.manifest,
@@ -251,11 +265,13 @@ const upgradeHelmRelease = async (
   const conflictResult = await resolveFieldConflicts(context, helm, objects);
   if (conflictResult.kind !== 'done') return conflictResult;
 
+  const autoscaled = await readAutoscaledWorkloads(context);
+  if (!autoscaled.ok) return autoscaled.problem;
   const runsHooks = context.plan.helm?.guardsHooks !== true && !context.plan.migrations.some(({ isHook }) => isHook);
   const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
   const invokeHelmUpgrade = (): Promise<TaskResult> =>
     annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
-      const rendering = await renderChartWithSavedGeneratedValues(context, helm, source.value);
+      const rendering = await renderChartWithKeptValues(context, helm, source.value, autoscaled.value);
       return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
     });
   if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
@@ -343,6 +359,9 @@ export const buildAdoptTemplateTask = (context: TaskContext): Task => ({
 
 export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => {
   const tasks: Task[] = [{ key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) }];
+  const { pins } = context.plan;
+  if (pins !== undefined)
+    tasks.push({ key: 'pin-images', run: () => correctWorkloadsAfterRollback(context, [], pins) });
   if (context.rollout !== null) tasks.push(buildAdoptTemplateTask(context));
   return tasks;
 };

@@ -25,7 +25,8 @@ const toReleaseRecordEntry = ({ ref, action, when }: ApplicationChange): Release
 const writeReleaseRecord = (context: TaskContext, deployment: ObjectRef, isComplete: boolean): Promise<TaskResult> =>
   writeWithConflictRetry(context, deployment, (live) => {
     if (live === null) return null;
-    const { via, digest, isFirst, changes, migrations, keptConfig, keyOwner, staleReaders } = context.plan;
+    const { via, digest, isFirst, changes, migrations, keptConfig, keyOwner, staleReaders, previousBuilds } =
+      context.plan;
     const oldRecord = readReleaseRecord(live);
     const earlierChanges = oldRecord?.digest === digest ? oldRecord.changes : [];
     const untested = context.plan.untested ?? (oldRecord?.digest === digest ? oldRecord.untested : undefined);
@@ -45,6 +46,7 @@ const writeReleaseRecord = (context: TaskContext, deployment: ObjectRef, isCompl
       ...(keyOwner !== undefined && { keyOwner }),
       ...(untested !== undefined && { untested }),
       ...(staleReaders !== undefined && { staleReaders }),
+      ...(previousBuilds !== undefined && { previousBuilds }),
       ...(isFirst && { isFirst }),
       ...(isComplete && { isComplete }),
     };

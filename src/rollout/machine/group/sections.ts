@@ -15,13 +15,14 @@ export const SECTIONS = {
   pause: AFTER_STEPS,
   fullLoad: AFTER_STEPS + 1,
   commit: AFTER_STEPS + 2,
-  helmHandover: AFTER_STEPS + 3,
-  stableUpdate: AFTER_STEPS + 4,
-  trafficReturn: AFTER_STEPS + 5,
+  stableUpdate: AFTER_STEPS + 3,
+  trafficReturn: AFTER_STEPS + 4,
+  helmHandover: AFTER_STEPS + 5,
+  helmUpgrade: AFTER_STEPS + 6,
   /** From this section on, the promotion cannot be undone. */
-  canaryRemoval: AFTER_STEPS + 8,
+  canaryRemoval: AFTER_STEPS + 7,
   /** The lead applies the routes and deletes the copies of the config, so all canaries must be gone. */
-  finish: AFTER_STEPS + 9,
+  finish: AFTER_STEPS + 8,
 } as const;
 
 const FINISH_STAGES: readonly StageName[] = ['finish-application', 'clean-up-application', 'unclaim'];
@@ -36,6 +37,7 @@ const getStepSection = (rollout: Rollout): number => {
 const getPromotionSection = ({ stage }: Rollout): number => {
   if (hasStageFlag(stage, 'followsLastStep') || hasStageFlag(stage, 'isRecheck')) return SECTIONS.fullLoad;
   if (hasStageFlag(stage, 'isPointOfNoReturn')) return SECTIONS.commit;
+  if (stage.name === 'helm-upgrade') return SECTIONS.helmUpgrade;
   if (hasStageFlag(stage, 'isHelmHandover')) return SECTIONS.helmHandover;
   if (hasStageFlag(stage, 'isTrafficReturn')) return SECTIONS.trafficReturn;
   return hasStageFlag(stage, 'isCleanup') ? SECTIONS.canaryRemoval : SECTIONS.stableUpdate;
