@@ -1,8 +1,9 @@
 import { basename, dirname, relative, sep } from 'node:path';
 import type { RawConfigText } from '../config/create-reader.ts';
 import { selectMemberConfigText } from '../config/group.ts';
-import { type ConfigResult, deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
+import { deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
 import type { AdapterCatalog } from '../config/release/routes.ts';
+import type { ConfigResult } from '../config/result.ts';
 import { findCredentialsInText } from '../config/text/credentials.ts';
 import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../config/text/path.ts';
 import { stripSurroundingQuotes } from '../config/text/quotes.ts';

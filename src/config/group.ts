@@ -12,10 +12,10 @@ import { createConfigReader, listSetInputNames } from './create-reader.ts';
 import { parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';
 import type { InputName } from './inputs/inputs.ts';
-import type { ConfigResult } from './read.ts';
 import type { ConfigReader } from './reader/fields.ts';
 import { readTextInput } from './reader/fields.ts';
 import { splitDeploymentList } from './reader/object-names.ts';
+import type { ConfigResult } from './result.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import type { Tree } from './text/tree.ts';
 

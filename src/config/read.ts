@@ -15,18 +15,9 @@ import { type ConfigReader, readBooleanInput, readOptionalChoiceInput } from './
 import type { AdapterCatalog } from './release/routes.ts';
 import { buildSkipAnalysisStep, withoutAnalysisInputs } from './release/skip-analysis.ts';
 import { buildReleaseSpec } from './release-spec.ts';
+import type { ConfigResult } from './result.ts';
 import { redactConfigFindings } from './secrets/without-credentials.ts';
-import { readRunSettings, type Settings } from './settings.ts';
-
-/**
- * The result of parsing the configuration. Settings are always included, with defaults for invalid values, because they
- * are needed to report a rejection too.
- */
-export type ConfigResult = (
-  | { readonly kind: 'release'; readonly spec: Spec }
-  | { readonly kind: 'control'; readonly control: ControlSpec }
-  | { readonly kind: 'invalid'; readonly issues: readonly ConfigFinding[] }
-) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
+import { readRunSettings } from './settings.ts';
 
 /**
  * Parses the inputs and config file into a spec, or returns every error, sorted by file, line and column. For `status`,

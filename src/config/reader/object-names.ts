@@ -131,10 +131,13 @@ export const readNamespaceInput = (reader: ConfigReader): string | null => {
  * Splits `deployment` at commas and line breaks, and at spaces between valid names. A space can also follow a kind, as
  * in `deployment web`.
  */
-export const splitDeploymentList = (text: string): readonly string[] =>
-  text.split(/[,\n]/).flatMap((part) => {
+export const splitDeploymentList = (text: string): readonly string[] => {
+  // Text that cannot be a list of names, such as a shell expression, gets one error instead of one for each piece.
+  if (/[^\w\s,./-]/.test(text)) return [text];
+  return text.split(/[,\n]/).flatMap((part) => {
     const entry = part.trim();
     const names = entry.replace(KIND_PREFIX_BY_INPUT.deployment ?? '', '').split(/\s+/);
     if (names.length > 1 && names.every((name) => findObjectNameProblem(name, 'subdomain') === null)) return names;
     return entry === '' ? [] : [entry];
   });
+};
