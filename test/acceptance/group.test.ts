@@ -142,7 +142,7 @@ test("analyses each service with its own metrics, and reports under the first on
     expect(release.result.reason).toMatch(/^api: /);
     expect(new Set(team.github.statuses.map(({ context }) => context))).toEqual(new Set(['canary-rollout/shop/web']));
     for (const name of GROUP_SERVICES) expect(release.summary).toContain(`| \`${name}\` |`);
-    process.stdout.write(release.summary + (await team.deploy(buildGroupRelease('2'), { command: 'plan' })).summary);
+    expect(release.result.services?.map(({ steps }) => steps[0]?.verdict === 'failed')).toEqual([false, true, false]);
   }));
 
 test('releases services that share one route', () => {
@@ -220,4 +220,44 @@ test('names another reader of shared config, whose own step then tests it', () =
       expectStatus(await team.deploy(build('cart', 'new'), { deployment: 'cart' }), 'unchanged', 'already-running', 0);
     },
   );
+});
+
+test('rejects a rollback of Deployments that were not released together', () =>
+  inGroupShop('apply', async (team) => {
+    await team.deploy(buildRoutedService('web', '2'), { deployment: 'web' });
+    await team.deploy(buildRoutedService('api', '2'), { deployment: 'api' });
+
+    const rollback = await team.deploy([], { command: 'rollback', deployment: 'web, api', apply: '' });
+    expectFinding(rollback, 'rollback-released-apart', 'error');
+    expect(team.readTags('web', 'api')).toEqual(['2', '2']);
+  }));
+
+test('rejects two Deployments that are Istio subsets of one Service', () => {
+  const buildDeployment = (name: string, tag: string) => {
+    const labels = { app: 'web', zone: name };
+    const { template } = viewSpec<{ template: object }>(buildDeploymentManifest(name, tag));
+    const spec = { selector: { matchLabels: labels }, template: { ...template, metadata: { labels } } };
+    return buildDeploymentManifest(name, tag, { spec });
+  };
+  const build = (tag: string) => [
+    buildDeployment('web', tag),
+    buildDeployment('west', tag),
+    buildServiceManifest('web'),
+  ];
+  const subsets = ['web', 'west'].map((name) => ({ name, labels: { zone: name } }));
+  const http = subsets.map(({ name }) => ({
+    match: [{ uri: { prefix: `/${name}` } }],
+    route: [{ destination: { host: 'web', subset: name } }],
+  }));
+  const others = [
+    buildManifest('networking.istio.io/v1', 'DestinationRule', 'web', { spec: { host: 'web', subsets } }),
+    buildManifest('networking.istio.io/v1', 'VirtualService', 'web', { spec: { hosts: ['web'], http } }),
+    ...buildRoutedService('api', '1'),
+  ];
+  return inTeam({ tool: 'apply', installed: build('1'), others }, async (team) => {
+    const release = await team.deploy(build('2'), { deployment: 'web, west', route: 'virtualservice/web' });
+
+    expectFinding(release, 'deployments-share-service', 'error');
+    expect(team.readTags('web', 'west')).toEqual(['1', '1']);
+  });
 });
