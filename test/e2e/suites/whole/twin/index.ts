@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ActionInputs, ActionRun } from '../../../harness/action.ts';
 import { type HelmApp, type HelmCase, openHelmApp, PROMOTED_OUTCOME } from '../app.ts';
 import { listSnapshotDifferences, listStartedJobs, readNamespaceSnapshot } from './snapshot.ts';
-import { drawChartValues } from './values.ts';
+import { type ChartValues, drawChartValues } from './values.ts';
 
 type DeployTool = 'helm' | 'kubectl' | 'server-side';
 
@@ -17,23 +17,23 @@ const CHART = join(import.meta.dirname, 'chart');
  */
 const CLIENT_SIDE_TRACES = /last-applied-configuration|deployment\.kubernetes\.io\/revision/;
 
-const writeValuesFile = ({ folder }: HelmApp, values: object): string => {
+const writeValuesFile = ({ folder }: HelmApp, values: ChartValues): string => {
   const path = join(folder, 'values.json');
   fs.writeFileSync(path, JSON.stringify(values));
   return path;
 };
 
-const runHelmOnChart = async (app: HelmApp, values: object, ...command: readonly string[]): Promise<string> => {
+const runHelmOnChart = async (app: HelmApp, values: ChartValues, ...command: readonly string[]): Promise<string> => {
   const { ok, output } = await app.helm(...command, 'shop', CHART, '--values', writeValuesFile(app, values));
   if (!ok) throw new Error(output);
   return output;
 };
 
 /** Hooks are left out, because plain kubectl cannot run a Job twice. */
-const renderManifests = (app: HelmApp, values: object): Promise<string> =>
+const renderManifests = (app: HelmApp, values: ChartValues): Promise<string> =>
   runHelmOnChart(app, values, 'template', '--no-hooks');
 
-const deployWithPlainTool = async (app: HelmApp, tool: DeployTool, values: object): Promise<void> => {
+const deployWithPlainTool = async (app: HelmApp, tool: DeployTool, values: ChartValues): Promise<void> => {
   if (tool === 'helm') await runHelmOnChart(app, values, 'upgrade', '--install');
   else
     await app.kubectl(
@@ -46,9 +46,10 @@ const deployWithPlainTool = async (app: HelmApp, tool: DeployTool, values: objec
 const releaseWithAction = async (
   app: HelmApp,
   tool: DeployTool,
-  values: object,
-  inputs: ActionInputs = {},
+  values: ChartValues,
+  extraInputs: ActionInputs = {},
 ): Promise<ActionRun> => {
+  const inputs = { deployment: values.services.join(', '), ...extraInputs };
   if (tool === 'helm')
     return app.start({ helm: `upgrade shop ${CHART} -f ${writeValuesFile(app, values)}`, ...inputs }).done;
   return app.start({ apply: 'app.yaml', ...inputs }, { files: { 'app.yaml': await renderManifests(app, values) } })
@@ -56,7 +57,7 @@ const releaseWithAction = async (
 };
 
 /** New objects stay after a rollback, and hooks have run. Every other object must be as it was. */
-const expectBadReleaseChangesNothing = async (app: HelmApp, tool: DeployTool, values: object): Promise<void> => {
+const expectBadReleaseChangesNothing = async (app: HelmApp, tool: DeployTool, values: ChartValues): Promise<void> => {
   const before = await readNamespaceSnapshot(app);
   const run = await releaseWithAction(app, tool, { ...values, tag: 'bad100' }, { checks: '/' });
   app.expectOutcome('the bad release', run, 'rolled-back, check-failed');
@@ -69,8 +70,14 @@ const expectBadReleaseChangesNothing = async (app: HelmApp, tool: DeployTool, va
   );
 };
 
-const compareWithTwin = async (app: HelmApp, twin: HelmApp, tool: DeployTool): Promise<void> => {
-  const drawValues = (tag: string): object => drawChartValues(`${app.context.seed} ${app.namespace}`, tag);
+const compareWithTwin = async (
+  app: HelmApp,
+  twin: HelmApp,
+  tool: DeployTool,
+  services: readonly string[],
+): Promise<void> => {
+  const drawValues = (tag: string): ChartValues =>
+    drawChartValues(`${app.context.seed} ${app.namespace}`, tag, services);
   const inBoth = <Value>(run: (side: HelmApp) => Promise<Value>): Promise<[Value, Value]> =>
     Promise.all([run(app), run(twin)]);
   const expectSameObjects = async (label: string): Promise<void> => {
@@ -105,18 +112,25 @@ const compareWithTwin = async (app: HelmApp, twin: HelmApp, tool: DeployTool): P
   await expectSameObjects('a later release without the action');
 };
 
-const defineTwinCase = (tool: DeployTool, versions: Pick<HelmCase, 'short' | 'only'>): HelmCase => ({
-  name: `twin-${tool}`,
+const defineTwinCase = (
+  tool: DeployTool,
+  services: readonly string[],
+  versions: Pick<HelmCase, 'short' | 'only'>,
+): HelmCase => ({
+  name: ['twin', tool, ...services].join('-'),
   ...versions,
   play: async (app) => {
-    const twin = await openHelmApp(app.context, `plain-${tool}`, app.major);
-    await compareWithTwin(app, twin, tool).finally(() => fs.rmSync(twin.folder, { recursive: true, force: true }));
+    const twin = await openHelmApp(app.context, ['plain', tool, ...services].join('-'), app.major);
+    await compareWithTwin(app, twin, tool, services).finally(() =>
+      fs.rmSync(twin.folder, { recursive: true, force: true }),
+    );
     await twin.kubectl(['delete', 'namespace', twin.namespace, '--wait=false']);
   },
 });
 
 export const TWIN_CASES: readonly HelmCase[] = [
-  defineTwinCase('helm', { short: [3, 4] }),
-  defineTwinCase('kubectl', { short: [4], only: 4 }),
-  defineTwinCase('server-side', { short: [4], only: 4 }),
+  defineTwinCase('helm', ['web'], { short: [3] }),
+  defineTwinCase('helm', ['web', 'api'], { short: [4] }),
+  defineTwinCase('kubectl', ['web', 'api'], { short: [4], only: 4 }),
+  defineTwinCase('server-side', ['web'], { short: [4], only: 4 }),
 ];

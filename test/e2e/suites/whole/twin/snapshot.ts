@@ -34,7 +34,11 @@ export const readNamespaceSnapshot = async (app: HelmApp): Promise<NamespaceSnap
   for (const object of await listObjects(app, KINDS))
     if (!IGNORED_OBJECTS.test(object.metadata.name)) addFields(`${object.kind}/${object.metadata.name}`, object);
   const manifest = await app.helm('get', 'manifest', 'shop');
-  if (manifest.ok) addFields('Helm/shop', { manifest: manifest.output, revisions: await app.revisions() });
+  if (manifest.ok)
+    addFields('Helm/shop', {
+      manifest: manifest.output.replaceAll(app.namespace, 'NAMESPACE'),
+      revisions: await app.revisions(),
+    });
   return fields;
 };
 

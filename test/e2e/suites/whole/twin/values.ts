@@ -1,7 +1,12 @@
 // Draws the values of one release of the chart in this folder.
 import { createWordSeededRandom } from '../../../stack/random.ts';
 
-export const drawChartValues = (seed: string, tag: string): object => {
+export interface ChartValues extends Readonly<Record<string, unknown>> {
+  /** The Deployments that get a canary. The route of `api` is in the chart, and that of `web` is not. */
+  readonly services: readonly string[];
+}
+
+export const drawChartValues = (seed: string, tag: string, services: readonly string[]): ChartValues => {
   const random = createWordSeededRandom(seed, tag);
   const pickOne = <Item>(...items: readonly Item[]): Item | undefined => items[Math.floor(random() * items.length)];
   const pickSome = <Item>(...items: readonly Item[]): Item[] => items.filter(() => random() < 0.6);
@@ -23,7 +28,8 @@ export const drawChartValues = (seed: string, tag: string): object => {
   });
   return {
     tag,
-    workloads: Object.fromEntries(['web', ...pickSome('worker')].map((name) => [name, drawWorkload()])),
+    services,
+    workloads: Object.fromEntries([...services, ...pickSome('worker')].map((name) => [name, drawWorkload()])),
     configMaps: Object.fromEntries(['settings', ...pickSome('flags')].map((name) => [name, drawMap('SIZE', 'COLOUR')])),
     keys: { MAIL: 'made-up', ...drawMap('PAYMENT', 'SEARCH') },
     cacheSelector: { app: 'cache', ...drawMap('shard', 'zone') },

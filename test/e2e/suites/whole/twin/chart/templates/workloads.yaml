@@ -35,11 +35,23 @@ spec:
           resources: { requests: {{ toJson . }} }
           {{- end }}
 {{- end }}
+{{- range $name := .Values.services }}
 ---
 apiVersion: v1
 kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
+metadata: { name: {{ $name }} }
+spec: { selector: { app: {{ $name }} }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
+{{- end }}
+{{- if has "api" .Values.services }}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: api }
+spec:
+  parentRefs: [{ name: canary-gateway, namespace: default }]
+  hostnames: [api.{{ .Release.Namespace }}.example]
+  rules: [{ backendRefs: [{ name: api, port: 80 }] }]
+{{- end }}
 ---
 apiVersion: v1
 kind: Service
