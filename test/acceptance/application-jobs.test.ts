@@ -1,9 +1,11 @@
 // Tests when the Jobs of a whole release run, and what the plan says about them.
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { buildHookJobManifest, buildRoutedService } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
 import { expectStatus } from './rollout-control.ts';
 import { GOOD_IMAGE } from './shop.ts';
+import { inTeam } from './team.ts';
 import { inWholeReleaseShop, type WholeReleaseShop } from './whole-release-shop.ts';
 
 const NEXT_IMAGE = 'registry.example/checkout:1.4.3';
@@ -119,3 +121,17 @@ test.each(['apply', 'helm'] as const)(
       for (const job of ['Job migrate', 'Job reindex']) expect(plan.summary).toContain(job);
     }),
 );
+
+test('runs each of two hook Jobs that have the same `generateName`', () =>
+  inTeam({ tool: 'apply', installed: buildRoutedService('web', '1') }, async (team) => {
+    const metadata = { generateName: 'hook-', annotations: { 'argocd.argoproj.io/hook': 'PreSync' } };
+    const jobs = ['schema', 'seed'].map((name) => ({ ...buildHookJobManifest(name, '2'), metadata }) as never);
+
+    expectStatus(
+      await team.deploy([...buildRoutedService('web', '2'), ...jobs], { deployment: 'web' }),
+      'promoted',
+      'completed',
+      0,
+    );
+    expect(team.jobs).toEqual(['registry.example/schema:2', 'registry.example/seed:2']);
+  }));

@@ -15,7 +15,7 @@ import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
 import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
 import type { HelmRelease } from '../helm/release.ts';
 import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../objects/apply.ts';
-import { threeWayMerge } from '../objects/merge.ts';
+import { simulateHelmUpgrade } from '../objects/merge.ts';
 import {
   hasKeepResourcePolicy,
   isHookRetainedOnRollback,
@@ -168,7 +168,11 @@ export const readDesiredHelmRelease = async (
     isDue: !isUnchanged,
     isLeftOver: (live) => isLeftOverFromRollback(namespace, installed, live),
     merge: (desired, live) =>
-      threeWayMerge(installed.find((object) => isSameKubeObject(namespace, object, desired)) ?? {}, desired, live),
+      simulateHelmUpgrade(
+        installed.find((object) => isSameKubeObject(namespace, object, desired)) ?? {},
+        desired,
+        live,
+      ),
   });
 };
 
