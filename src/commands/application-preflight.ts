@@ -13,6 +13,7 @@ import type { PreflightResult, ReadyPreflight } from '../preflight/preflight.ts'
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../util/batches.ts';
 import { ok, problem } from '../util/units.ts';
+import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../whole-release/objects/apply.ts';
 import {
   addReleasePlanToMembers,
   buildRolloutSpecFromReleasePlan,
@@ -69,7 +70,8 @@ const readPlanningContext = async (
   if (!services.ok) return services;
   return ok({
     ...context,
-    stable: stables[0] ?? null,
+    stable:
+      stables.find((live) => getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) ?? stables[0] ?? null,
     deployments: [...stables, ...deployments.value.filter(({ metadata }) => !names.includes(metadata.name))],
     services: services.value,
   });
@@ -85,7 +87,7 @@ export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'fin
   const settings = input.findMemberSettings?.(deployment);
   if (settings == null) throw new Error(`the configuration of ${deployment} changed during the run`);
   const { adapters, ...fields } = settings;
-  const memberSpec = { ...settings.spec, namespace: spec.namespace, application: spec.application };
+  const memberSpec = { ...settings.spec, group: spec.group, namespace: spec.namespace, application: spec.application };
   return { ...input, ...adapters, ...fields, spec: memberSpec };
 };
 

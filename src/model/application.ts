@@ -279,6 +279,7 @@ export const releaseRecordSchema = z.object({
     digest: true,
     isFirst: true,
     keptConfig: true,
+    group: true,
     keyOwner: true,
     untested: true,
     staleReaders: true,

@@ -136,7 +136,7 @@ export type TerminalPhase = Exclude<Phase, OpenPhase>;
 /** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
 export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
-/** In these stages, bbafa646 returned traffic to the old version before Helm ran. Stable had not been updated yet. */
+/** In these stages, earlier versions returned traffic to stable before Helm had updated it. */
 const removedStageSchema = z
   .enum(['yield-traffic', 'yield-route', 'yield-autoscaler'])
   .transform((): StageName => 'update-stable');

@@ -10,7 +10,7 @@ import {
 } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
 import { listLiveAppPods } from './lifecycle.ts';
-import { expectStatus } from './rollout-control.ts';
+import { expectStatus, runCommandJob } from './rollout-control.ts';
 import { expectRejected } from './shop.ts';
 import type { Team } from './team.ts';
 import { expectTeamCleanedUp, inTeam, TEAM_TOOLS } from './team.ts';
@@ -169,4 +169,24 @@ test('with the route in the chart, no user returns to the version that a fast ro
         .map(({ version }) => version)
         .join(''),
     ).toMatch(/^2+1+$/);
+  }));
+
+test('a sweep without the chart does not move a port back under traffic', () =>
+  inTeam({ tool: 'helm', inputs, installed: buildOnPort('1', 80) }, async (team) => {
+    const refused = watchRefusedRequests(team);
+    const die = new AbortController();
+    const killed = team.deploy(buildOnPort('2', 8080), {}, { die: die.signal });
+    const hasStableNewPods = () =>
+      listLiveAppPods(team, 'web').every((pod) => JSON.stringify(pod.spec).includes('web:2'));
+    await team.until('the update of stable', hasStableNewPods, 300_000);
+    die.abort();
+    await killed;
+
+    const sweep = await runCommandJob(team, 'sweep', { deployment: '' });
+    expect(sweep.code, sweep.stdout).toBe(1);
+    expect(team.readTags('web')).toEqual(['2']);
+
+    expectStatus(await team.deploy(buildOnPort('2', 8080)), 'promoted', 'completed', 0);
+    expect(team.helm?.history).toHaveLength(2);
+    expect([...refused]).toEqual([]);
   }));

@@ -21,7 +21,7 @@ import {
 } from './group-shop.ts';
 import { waitMs } from './lifecycle.ts';
 import { expectStatus, startShopRelease } from './rollout-control.ts';
-import { cloneSpec, expectRejected, filterApiCalls } from './shop.ts';
+import { cloneSpec, expectRejected } from './shop.ts';
 import { expectTeamCleanedUp, inTeam, TEAM_TOOLS } from './team.ts';
 
 const ANALYSED = { metrics: ERRORS_METRIC, weights: '20, 50', interval: '15s' };
@@ -54,12 +54,9 @@ describe.each(TEAM_TOOLS)('several Deployments with %s', (tool) => {
         const objects = buildGroupRelease('2', versions);
         await team.deploy(objects);
 
-        expectStatus(
-          await team.deploy(objects, { command: 'rollback', deployment: 'api' }),
-          'promoted',
-          'completed',
-          0,
-        );
+        const rollback = await team.deploy(objects, { command: 'rollback', deployment: 'api' });
+        expectStatus(rollback, 'promoted', 'completed', 0);
+        expect(rollback.result.services).toHaveLength(3);
         expectGroupOnVersion(team, '1');
       }),
   );
@@ -89,15 +86,24 @@ describe.each(TEAM_TOOLS)('several Deployments with %s', (tool) => {
       expectTeamCleanedUp(team);
     }));
 
-  test('starts a new service before the canaries that may call it', () =>
+  test('starts a new service between the migration and the canaries, and releases it after a failed attempt', () =>
     inGroupShop(tool, async (team) => {
-      const objects = [...buildGroupRelease('2'), ...buildRoutedService('search', '2')];
-      const release = await team.deploy(objects, { deployment: 'search, web, api, admin' });
+      const container = { image: 'registry.example/web:2', envFrom: [{ configMapRef: { name: 'settings' } }] };
+      const deploy = (api: string) =>
+        team.deploy([...buildGroupRelease('2', { api }), ...buildRoutedService('search', '2', { container })], {
+          deployment: 'search, web, api, admin',
+        });
 
-      expectStatus(release, 'promoted', 'completed', 0);
-      expect(filterApiCalls(team.cluster.calls, 'create', 'deployments')[0]?.body).toMatchObject({
-        metadata: { name: 'search' },
-      });
+      expectStatus(await deploy('2-crash'), 'rolled-back', 'canary-not-ready', 1);
+      const created = team.cluster.calls.filter(
+        ({ verb, resource, dryRun }) => verb === 'create' && !dryRun && ['jobs', 'deployments'].includes(resource),
+      );
+      expect(created.slice(0, 2)).toMatchObject(
+        ['migrate', 'search'].map((name) => ({ body: { metadata: { name } } })),
+      );
+
+      expectStatus(await deploy('2'), 'promoted', 'completed', 0);
+      expect(team.readModes('search')).toEqual(['2']);
       expectGroupOnVersion(team, '2');
     }));
 
@@ -261,3 +267,17 @@ test('rejects two Deployments that are Istio subsets of one Service', () => {
     expect(team.readTags('web', 'west')).toEqual(['1', '1']);
   });
 });
+
+test('a rollback does not overwrite a later hotfix of another service', () =>
+  inGroupShop('apply', async (team) => {
+    await team.deploy(buildGroupRelease('2'));
+    await team.release({ deployment: 'api', image: 'registry.example/api:3' });
+
+    expectFinding(
+      await team.release({ command: 'rollback', deployment: 'web' }),
+      'rollback-released-apart',
+      'error',
+      'api',
+    );
+    expect(team.readTags(...GROUP_SERVICES)).toEqual(['2', '3', '2']);
+  }));

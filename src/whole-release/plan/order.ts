@@ -20,6 +20,8 @@ export interface OrderingInput {
   readonly apps: readonly KubeObject[];
   /** The same Deployments as they are now. */
   readonly stables: readonly KubeObject[];
+  /** All Deployments in `deployment`, including those that are new. */
+  readonly namedItems: readonly PlannedObject[];
   /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver: (live: KubeObject) => boolean;
   readonly namespace: string;
@@ -66,8 +68,8 @@ const workloadRunsAppImage = ({ apps }: OrderingInput, workload: KubeObject): bo
 
 /**
  * True if a new object must be created before the canary starts. Besides config and other prerequisites, that includes
- * a new backend such as Redis. A workload counts as a backend if a Service selects it and it does not run the app's
- * image.
+ * a new backend such as Redis. A workload counts as a backend if a Service selects it, and it is named in
+ * `deployment` or does not run the app's image.
  */
 const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObject): boolean => {
   if (ordering.permissivePolicies.some((policy) => policy.ref === ref)) return true;
@@ -75,7 +77,7 @@ const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObj
     return !ordering.apps.some((app) => serviceSelectsWorkload(next, app));
   if (!isRollingWorkloadKind(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
   return (
-    !workloadRunsAppImage(ordering, next) &&
+    (ordering.namedItems.some((item) => item.ref === ref) || !workloadRunsAppImage(ordering, next)) &&
     ordering.items.some((item) => item.ref.kind === 'Service' && serviceSelectsWorkload(item.next, next))
   );
 };
@@ -131,20 +133,14 @@ export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder
         when: chooseApplyPhase(item),
       }),
     );
-  // Another workload that runs the app's image and reads a changed ConfigMap or Secret is restarted. It would otherwise
-  // keep the old values until its next release.
+  // A workload would keep the old values of changed config if it starts before the canary, or if its pods do not change.
+  // Of the latter, only those that run the app's image are restarted.
+  const isUnchangedAppWorkload = ({ live, next }: PlannedObject): boolean =>
+    computePodTemplateDigest(live) === computePodTemplateDigest(next) && workloadRunsAppImage(ordering, next);
   const restarts = items
-    .filter(
-      ({ ref, live, next }) =>
-        isRollingWorkloadKind(ref) &&
-        ref.namespace === namespace &&
-        computePodTemplateDigest(live) === computePodTemplateDigest(next),
-    )
-    .filter(
-      ({ next }) =>
-        workloadRunsAppImage(ordering, next) &&
-        changedConfig.some((configItem) => workloadReadsConfig(next, configItem.ref)),
-    )
+    .filter(({ ref }) => isRollingWorkloadKind(ref) && ref.namespace === namespace)
+    .filter((item) => earlyItems.includes(item) || isUnchangedAppWorkload(item))
+    .filter(({ next }) => changedConfig.some((configItem) => workloadReadsConfig(next, configItem.ref)))
     .map(({ ref }): ApplicationChange => ({ ref, action: 'restart', when: 'after' }));
   const copies = changedConfig
     .filter((item) => isReadByAny([...apps, ...migrations], item))

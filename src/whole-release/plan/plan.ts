@@ -60,8 +60,12 @@ const planChanges = (
   const { via } = desiredRelease;
   const isFirst = isFirstRelease(planning, desiredRelease);
   const named = findNamedDeployments(planning, items);
-  // A service that joins an existing application is ordered like any other new workload.
-  const apps = named.filter(({ live }) => live !== null || planning.stable === null);
+  // A service that joins an existing application is ordered like any other new workload. It is still new if an attempt
+  // that was rolled back has created it.
+  const { isLeftOver = () => false } = desiredRelease;
+  const isReleased = ({ ref, live }: NamedDeployment): boolean =>
+    live !== null && (ref.name === planning.stable?.metadata.name || !isLeftOver(live));
+  const apps = planning.stable === null ? named : named.filter(isReleased);
   const otherItems = items.filter((item) => !apps.some((app) => app.item === item));
   const order = orderReleaseObjectChanges({
     ...planning,
@@ -73,7 +77,8 @@ const planChanges = (
       ...otherItems.filter(({ live }) => isRolledBackWithStable(planning, live)).map(({ next }) => next),
     ],
     stables: apps.flatMap(({ live }) => live ?? []),
-    isLeftOver: desiredRelease.isLeftOver ?? (() => false),
+    namedItems: named.flatMap(({ item }) => item ?? []),
+    isLeftOver,
     migrations: desiredRelease.migrations
       .filter(({ when }) => via !== 'helm' && when === 'before')
       .map(({ object }) => object),

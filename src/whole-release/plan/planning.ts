@@ -15,7 +15,7 @@ export interface PlanningContext {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
-  /** The first Deployment in `deployment` that exists, or null if none exists yet. */
+  /** The first Deployment in `deployment` that has been released, or else that exists. Null if none exists yet. */
   readonly stable: KubeObject | null;
   /** The live Deployments of the namespace. */
   readonly deployments: readonly KubeObject[];

@@ -30,7 +30,7 @@ export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
     'rollback-released-apart',
     'deployment',
     `The last release of ${names.join(', ')} was not made together with the other Deployments`,
-    'Roll back one Deployment at a time, or release the earlier commit',
+    `Roll back ${names.join(', ')} in a separate step first, or release the earlier commit`,
   );
 
 export const buildRollbackFromLastReleaseRecord = async (
@@ -57,7 +57,7 @@ export const buildRollbackFromLastReleaseRecord = async (
   const named = listNamedDeployments(spec);
   const releasedApart = deployments
     .filter((live) => named.includes(live.metadata.name) && readReleaseRecord(live)?.digest !== record.digest)
-    .filter((live) => !wasChangedByRelease(live, record.digest))
+    .filter((live) => record.group?.includes(live.metadata.name) || !wasChangedByRelease(live, record.digest))
     .map(({ metadata }) => metadata.name);
   if (releasedApart.length > 0) return problem([buildReleasedApartFinding(releasedApart)]);
 

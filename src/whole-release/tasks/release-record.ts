@@ -43,6 +43,7 @@ const writeReleaseRecord = (context: TaskContext, deployment: ObjectRef, isCompl
         .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
         .map(({ ref }) => `Job ${ref.name}`),
       ...(keptConfig !== undefined && { keptConfig }),
+      ...(context.plan.group !== undefined && { group: context.plan.group }),
       ...(keyOwner !== undefined && { keyOwner }),
       ...(untested !== undefined && { untested }),
       ...(staleReaders !== undefined && { staleReaders }),

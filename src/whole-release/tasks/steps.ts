@@ -119,7 +119,10 @@ const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
 };
 
 const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
-  const earlyChanges = listChangesInPhases(context, 'before');
+  // A migration may need a new backend, while a new service of the application may need the new schema.
+  const { earlyChanges = [], newServices = [] } = Object.groupBy(listChangesInPhases(context, 'before'), ({ ref }) =>
+    ref.kind === 'Deployment' && context.plan.group?.includes(ref.name) ? 'newServices' : 'earlyChanges',
+  );
   const tasks: Task[] = [];
   if (shouldSaveGeneratedValues(context)) tasks.push(buildSaveGeneratedValuesTask(context));
   for (const change of earlyChanges) tasks.push(buildCreateBeforeCanaryTask(context, change));
@@ -128,6 +131,8 @@ const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
   for (const ref of listWorkloadsToAwait(earlyChanges))
     tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
   tasks.push(...listAwaitHelmHooksTasks(context), ...listMigrationPhaseTasks(context, 'before'));
+  for (const change of newServices) tasks.push(buildCreateBeforeCanaryTask(context, change));
+  for (const { ref } of newServices) tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
   return tasks;
 };
 
