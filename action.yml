@@ -10,7 +10,7 @@ inputs:
     description: The image to release.
     required: false
   deployment:
-    description: The name of the stable Deployment, or `ksvc/NAME` for a Knative Service. With `helm` or `apply`, a comma-separated list releases several together.
+    description: The name of the stable Deployment, or `ksvc/NAME` for a Knative Service.
     required: false
   namespace:
     description: The namespace of the Deployment.
