@@ -14,6 +14,7 @@ import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../util/batches.ts';
 import { ok, problem } from '../util/units.ts';
 import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../whole-release/objects/apply.ts';
+import type { ApplicationPlan } from '../whole-release/plan/application-plan.ts';
 import {
   addReleasePlanToMembers,
   buildRolloutSpecFromReleasePlan,
@@ -21,7 +22,6 @@ import {
   wrapClusterClientWithPlannedObjects,
 } from '../whole-release/plan/canary.ts';
 import { checkReleasedByOtherStep } from '../whole-release/plan/other-deployments.ts';
-import type { ApplicationPlan } from '../whole-release/plan/plan.ts';
 import { planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
 import type { PlanningContext } from '../whole-release/plan/planning.ts';
 import { listLiveObjects } from '../whole-release/plan/planning.ts';

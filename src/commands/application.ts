@@ -18,7 +18,7 @@ import type { Application } from '../whole-release/application.ts';
 import { applyWithoutCanary } from '../whole-release/direct.ts';
 import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
 import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
-import type { ApplicationPlan } from '../whole-release/plan/plan.ts';
+import type { ApplicationPlan } from '../whole-release/plan/application-plan.ts';
 import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
 import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
 import type { DirectReleasePlan } from './application-preflight.ts';

@@ -33,8 +33,7 @@ import {
   withPinnedImages,
   withPodTemplateAnnotation,
 } from '../objects/workloads.ts';
-import type { PlannedCanary } from './named-deployments.ts';
-import type { ApplicationPlan } from './plan.ts';
+import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 import type { PlanningContext } from './planning.ts';
 import { withEarlyNetworkPolicies } from './prerequisites.ts';
 import { listPortChanges, removesRouteBackend } from './service-ports.ts';

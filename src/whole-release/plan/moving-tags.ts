@@ -18,8 +18,7 @@ import {
   isRollingWorkloadKind,
   listWorkloadImages,
 } from '../objects/workloads.ts';
-import type { PlannedCanary } from './named-deployments.ts';
-import type { ApplicationPlan } from './plan.ts';
+import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 import type { PlanningContext } from './planning.ts';
 
 export interface MovingTagPlan {

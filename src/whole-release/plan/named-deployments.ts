@@ -5,25 +5,10 @@ import { createObjectRef, DEPLOYMENT, toCacheKey } from '../../kube/objects/obje
 import { listNamedDeployments } from '../../model/group.ts';
 import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
 import { workloadReadsConfig } from '../objects/workloads.ts';
+import type { NamedDeployment, PlannedCanary } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
 import { hasStaleConfig } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-
-export interface NamedDeployment {
-  readonly ref: ObjectRef;
-  readonly live: KubeObject | null;
-  /** The Deployment in the chart or manifests. Unset if its new version comes from `image`. */
-  readonly item: PlannedObject | undefined;
-}
-
-export interface PlannedCanary {
-  readonly ref: ObjectRef;
-  readonly stable: KubeObject;
-  /** Stable after the release. Null if the new version comes from `image` or from the previous ReplicaSet. */
-  readonly next: KubeObject | null;
-  /** True if only its config changes, so that stable is restarted through an annotation. */
-  readonly restartsStable: boolean;
-}
 
 export const findNamedDeployments = (
   { spec, namespace, deployments }: PlanningContext,

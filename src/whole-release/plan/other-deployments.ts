@@ -17,10 +17,9 @@ import {
   workloadReadsConfig,
 } from '../objects/workloads.ts';
 import { formatObjectNames } from '../tasks/early-objects.ts';
+import type { ApplicationPlan, NamedDeployment } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
 import { isSameKubeObject } from './compare.ts';
-import type { NamedDeployment } from './named-deployments.ts';
-import type { ApplicationPlan } from './plan.ts';
 import type { PlanningContext } from './planning.ts';
 
 const toDeploymentVersion = (deployment: KubeObject): DeploymentVersion => ({

@@ -1,20 +1,19 @@
 // Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
 // cluster.
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import type { Permission, ResourceKind } from '../../kube/objects/objects.ts';
+import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { type ApplicationChange, MAX_APPLICATION_CHANGES, type PlannedApplication } from '../../model/application.ts';
 import { ok, problem } from '../../util/units.ts';
 import { isFirstReleaseDue, readReleaseRecord } from '../objects/record.ts';
 import { isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
+import type { ApplicationPlan, NamedDeployment } from './application-plan.ts';
 import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
 import { checkAutoscaledReplicas } from './autoscaled.ts';
 import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
-import type { PlannedObject } from './compare.ts';
 import { loadDesiredRelease } from './desired-release.ts';
 import { checkHooksReplacingStableConfig, checkJobSchedule, withTestedHooksDeferred } from './jobs.ts';
 import { planMovingTags } from './moving-tags.ts';
-import type { NamedDeployment, PlannedCanary } from './named-deployments.ts';
 import { findNamedDeployments, isRolledBackWithStable, planCanary } from './named-deployments.ts';
 import type { ReleaseOrder } from './order.ts';
 import { orderReleaseObjectChanges } from './order.ts';
@@ -23,22 +22,6 @@ import { findAffectedOtherDeployments } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
 import { buildRollbackIncompleteFinding } from './rollback.ts';
-
-export interface ApplicationPlan {
-  readonly plan: PlannedApplication;
-  /** Every object of the release, whether or not it changes. */
-  readonly items: readonly PlannedObject[];
-  readonly configHooks: readonly PlannedObject[];
-  /** The Deployments in `deployment`. */
-  readonly named: readonly NamedDeployment[];
-  /** Those of the named Deployments that get a canary. */
-  readonly canaries: readonly PlannedCanary[];
-  /** False if the cluster already matches the release, so there is nothing to do. */
-  readonly hasChanges: boolean;
-  /** The findings about the release as a whole. An error among them rejects it, unless `allow` accepts that. */
-  readonly warnings: readonly Finding[];
-  readonly permissions: readonly Permission[];
-}
 
 interface PlannedChanges extends ReleaseOrder, Pick<ApplicationPlan, 'named' | 'canaries'> {}
 

@@ -22,8 +22,8 @@ import {
   workloadReadsConfig,
 } from '../objects/workloads.ts';
 import type { ResultOrFindings } from '../source.ts';
+import type { ApplicationPlan } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
-import type { ApplicationPlan } from './plan.ts';
 import type { PlanningContext } from './planning.ts';
 import { listLiveObjects } from './planning.ts';
 

@@ -5,8 +5,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
 import { CONFIG_VERSION_ANNOTATION, computePodTemplateDigest } from '../objects/record.ts';
 import { withPodTemplateAnnotation } from '../objects/workloads.ts';
-import type { PlannedCanary } from './named-deployments.ts';
-import type { ApplicationPlan } from './plan.ts';
+import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 
 const computeDigestIgnoringConfigVersion = (workload: KubeObject): string =>
   computePodTemplateDigest(withPodTemplateAnnotation(workload, CONFIG_VERSION_ANNOTATION, ''));

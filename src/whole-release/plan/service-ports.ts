@@ -11,9 +11,8 @@ import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
 import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
 import { getWorkloadPodSpec, serviceSelectsWorkload } from '../objects/workloads.ts';
+import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
-import type { PlannedCanary } from './named-deployments.ts';
-import type { ApplicationPlan } from './plan.ts';
 
 const readServicePorts = (service: KubeObject): PortChange['before'] =>
   servicePortSchema.array().safeParse(asRecord(service['spec'])['ports']).data ?? [];
