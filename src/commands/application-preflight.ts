@@ -29,7 +29,7 @@ import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback-e
 import { checkServiceChanges } from '../whole-release/plan/service-ports.ts';
 import type { ResultOrFindings } from '../whole-release/source.ts';
 import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
-import { createApplicationLogger } from './application.ts';
+import { createApplicationLogger } from './application-logger.ts';
 import type { ReleaseInput } from './release.ts';
 
 /** The plan for a release without a canary: a first install, or one that leaves stable's pods unchanged. */

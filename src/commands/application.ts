@@ -21,6 +21,7 @@ import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
 import type { ApplicationPlan } from '../whole-release/plan/application-plan.ts';
 import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
 import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
+import { createApplicationLogger } from './application-logger.ts';
 import type { DirectReleasePlan } from './application-preflight.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
@@ -31,11 +32,6 @@ export interface ApplicationInput extends JobDependencies, Pick<TurnInput, 'open
   readonly store: StateStore;
   readonly files: Application;
 }
-
-export const createApplicationLogger =
-  ({ log, clock }: ApplicationInput, level: 'info' | 'warning' = 'info') =>
-  (text: string): void =>
-    log({ at: clock.now(), group: 'Application', level, text });
 
 /**
  * Loads the Helm chart or the manifests, and adds their digest to the spec. Comparing digests shows whether an open
