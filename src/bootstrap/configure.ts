@@ -1,9 +1,7 @@
 import { basename, dirname, relative, sep } from 'node:path';
 import type { RawConfigText } from '../config/create-reader.ts';
-import { selectMemberConfigText } from '../config/group.ts';
-import { deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
+import { type ConfigResult, deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
 import type { AdapterCatalog } from '../config/release/routes.ts';
-import type { ConfigResult } from '../config/result.ts';
 import { findCredentialsInText } from '../config/text/credentials.ts';
 import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../config/text/path.ts';
 import { stripSurroundingQuotes } from '../config/text/quotes.ts';
@@ -82,18 +80,7 @@ export const loadConfiguration = (run: Invocation): ConfigResult => {
   return deferControllerDependentErrors(nativeResult, loadConfigurationForControllerMode(run, 'followed'));
 };
 
-export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult =>
-  parseConfigToSpec({ ...loadConfigText(run), hasExternalController: mode === 'followed' }, ADAPTER_CATALOG);
-
-/** Parses the configuration of one Deployment in a release of several. */
-export const loadMemberConfiguration = (run: Invocation, deployment: string): ConfigResult => {
-  const text = selectMemberConfigText(loadConfigText(run), deployment);
-  // `sweep` may have `namespace: *`, which cannot be combined with a Deployment.
-  const namespace = text.inputs['namespace']?.replace('*', '') ?? '';
-  return parseConfigToSpec({ ...text, inputs: { ...text.inputs, namespace } }, ADAPTER_CATALOG);
-};
-
-const loadConfigText = (run: Invocation): RawConfigText => {
+export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult => {
   const { issue, ...files } = loadConfigFile(run);
   // Credentials do not belong in the config file, and any that are committed there have already leaked. They are still
   // masked in the log.
@@ -115,15 +102,19 @@ const loadConfigText = (run: Invocation): RawConfigText => {
     manifest === undefined
       ? values
       : { ...values, manifest: toWorkspaceRelativePath(stripSurroundingQuotes(manifest), workspace) };
-  return {
-    inputs,
-    unknownInputs: unknown,
-    ...files,
-    fileIssue: issue,
-    readWorkspaceFile: readInputFile,
-    isJobFile,
-    findConversions: run.findConversions,
-  };
+  return parseConfigToSpec(
+    {
+      inputs,
+      unknownInputs: unknown,
+      ...files,
+      fileIssue: issue,
+      readWorkspaceFile: readInputFile,
+      isJobFile,
+      findConversions: run.findConversions,
+      hasExternalController: mode === 'followed',
+    },
+    ADAPTER_CATALOG,
+  );
 };
 
 /** Returns the spec of the release or control command, or null if the configuration is invalid. */

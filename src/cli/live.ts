@@ -1,6 +1,5 @@
 // Keeps the live view on the screen while this process runs a rollout.
 
-import { listMembers } from '../model/group.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { systemClock } from '../system/clock.ts';
 import type { CliContext } from './subcommand.ts';
@@ -72,8 +71,7 @@ export const createLiveView = (cli: CliContext): LiveView => {
   return {
     watch: (rollout) => {
       if (!isLive) return;
-      for (const member of listMembers(rollout))
-        rollouts.set(`${member.plan.target.namespace}/${member.plan.target.deployment}`, member);
+      rollouts.set(`${rollout.plan.target.namespace}/${rollout.plan.target.deployment}`, rollout);
       stop ??= startRedrawing();
     },
     stop: () => stop?.(),

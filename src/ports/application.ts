@@ -1,5 +1,4 @@
 import type { ApplicationStep } from '../model/application.ts';
-import type { Plan } from '../model/plan.ts';
 import type { Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { EnvironmentVariables } from './host.ts';
 
@@ -71,12 +70,7 @@ export interface ApplicationDriver {
   advance(
     rollout: Rollout,
     step: ApplicationStep,
-    options: {
-      readonly isWanted: () => boolean;
-      readonly log: (text: string) => void;
-      /** In a release of several Deployments, the plans of all members. */
-      readonly members?: readonly Plan[] | undefined;
-    },
+    options: { readonly isWanted: () => boolean; readonly log: (text: string) => void },
   ): Promise<WriteOutcome | null>;
   /**
    * Restores the `env` values of a pod template that was loaded from the saved state, which keeps only their hashes.

@@ -8,7 +8,6 @@ import type { Cluster } from '../ports/cluster.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
 import {
   loadHelmChart,
-  readConfigHooks,
   readRollbackHooks,
   rerenderChartAndDetectGeneratedValues,
   withSavedGeneratedChartValues,
@@ -41,8 +40,6 @@ export interface InstalledRevision {
   readonly objects: readonly KubeObject[];
   /** The hooks that Helm runs when it rolls back to this revision. */
   readonly rollbackHooks: readonly KubeObject[];
-  /** The ConfigMaps and Secrets that this revision wrote as pre-upgrade hooks. */
-  readonly configHooks: readonly KubeObject[];
 }
 
 export interface Application {
@@ -192,8 +189,7 @@ export const createApplication = ({
     );
     if (!objects.ok) return objects;
     const rollbackHooks = await readRollbackHooks(reader, release.value);
-    const configHooks = await readConfigHooks(reader, release.value);
-    const installedRevision = { release: release.value, objects: objects.value, rollbackHooks, configHooks };
+    const installedRevision = { release: release.value, objects: objects.value, rollbackHooks };
     revisions.set(number, installedRevision);
     return ok(installedRevision);
   };

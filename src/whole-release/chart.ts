@@ -11,7 +11,6 @@ import { listWorkloadImages } from './objects/workloads.ts';
 import {
   computeReleaseDigest,
   concatResultLists,
-  listConfigHooks,
   parseManifestAndRegisterSecrets,
   type ReleaseSource,
   type RenderedChart,
@@ -65,11 +64,6 @@ const parseReleaseHooks = async (
   return concatResultLists(
     await Promise.all([...parseHooksForEvent(`pre-${verb}`, 'before'), ...parseHooksForEvent(`post-${verb}`, 'after')]),
   );
-};
-
-export const readConfigHooks = async (reader: SourceReader, release: HelmRelease): Promise<readonly KubeObject[]> => {
-  const hooks = await parseReleaseHooks(reader, { release, isInstall: false, skipsHooks: false, generated: [] });
-  return hooks.ok ? listConfigHooks(hooks.value) : [];
 };
 
 /** A rollback hook that cannot be parsed is skipped here, because Helm reports it when it runs the hook. */

@@ -1,5 +1,4 @@
 import type { JobCheck } from '../../model/checks.ts';
-import { getStateOwner } from '../../model/group.ts';
 import type { Target } from '../../model/plan.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -118,7 +117,7 @@ export const buildCheckJobCreateRequest = (
   const owner = {
     apiVersion: CONFIG_MAP.apiVersion,
     kind: CONFIG_MAP.kind,
-    name: buildStateObjectName(getStateOwner(target)),
+    name: buildStateObjectName(target.deployment),
     uid: stateUid,
   };
   const job = {

@@ -251,8 +251,7 @@ const getStageTimeoutMs = (rollout: Rollout, definition: StageDefinition): Ms =>
  * late gets the full timeout to take effect.
  */
 const getStageTimeoutStart = (rollout: Rollout): Ms => {
-  const { write, waitedForGroupAt } = rollout.stage;
-  const since = waitedForGroupAt ?? rollout.stage.since;
+  const { since, write } = rollout.stage;
   return shouldWaitOutApiOutage(rollout) && write.kind === 'done' ? Math.max(since, write.at) : since;
 };
 

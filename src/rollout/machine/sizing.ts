@@ -44,9 +44,7 @@ const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout,
 };
 
 const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>
-  (phase === 'progressing' || phase === 'promoting') &&
-  !hasStageFlag(stage, 'isCleanup') &&
-  !hasStageFlag(stage, 'isHelmHandover');
+  (phase === 'progressing' || phase === 'promoting') && !hasStageFlag(stage, 'isCleanup');
 
 const pinAutoscalerMinimum = (target: Target, replicas: number): PinnedAutoscaler | null => {
   const field = findPinnedMinReplicas(target);

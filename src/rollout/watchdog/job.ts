@@ -12,7 +12,6 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
-import { getStateOwner } from '../../model/group.ts';
 import type { Plan, Target } from '../../model/plan.ts';
 import type { WatchdogSpec } from '../../model/spec.ts';
 import type { WatchdogOrders } from '../../ports/watchdog.ts';
@@ -65,8 +64,8 @@ export const buildWatchdogName = (deployment: string): string =>
 export const getWatchdogJobRef = ({ namespace, deployment }: Target): ObjectRef =>
   createObjectRef(JOB, namespace, buildWatchdogName(deployment));
 
-export const getStateConfigMapRef = (target: Target): ObjectRef =>
-  createObjectRef(CONFIG_MAP, target.namespace, buildStateObjectName(getStateOwner(target)));
+export const getStateConfigMapRef = ({ namespace, deployment }: Target): ObjectRef =>
+  createObjectRef(CONFIG_MAP, namespace, buildStateObjectName(deployment));
 
 /**
  * Escapes `$` in a container's arguments and environment. Kubernetes would otherwise expand `$(NAME)`, and replace `$$`
@@ -109,7 +108,7 @@ const buildWatchdogScriptEnv = (
   afterMs: Ms,
 ): Readonly<Record<string, string>> => ({
   NAMESPACE: orders.plan.target.namespace,
-  STORE: buildStateObjectName(getStateOwner(orders.plan.target)),
+  STORE: buildStateObjectName(orders.plan.target.deployment),
   STATE: stateUid,
   ROLLOUT: orders.guard.wayBack.value,
   AFTER: String(toWholeSeconds(afterMs)),

@@ -25,7 +25,7 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
+const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
   writeWithConflictRetry(context, ref, (live) => live && buildPatchToRemoveOwnFieldManager(ref, live));
 
 /**

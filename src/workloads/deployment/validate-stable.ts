@@ -102,11 +102,13 @@ const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): stri
  * Builds the advice for a stable that is not healthy. `command: rollback` with canary steps needs a healthy stable too,
  * because it also compares the canary with stable.
  */
-const buildUnhealthyStableAdvice = (discovery: Discovery): string => {
+const buildUnhealthyStableAdvice = (discovery: Discovery, stable: Deployment): string => {
   const { version, namespace, deployment } = discovery.request;
   if (version.kind === 'previous')
     return `Canary steps need a healthy stable. To restore the previous version immediately, set \`skip-analysis: true\`. In the middle of a rolling update, run \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
-  return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';
+  const command = buildKubectlSetImageCommand(discovery, stable);
+  const advice = 'Fix stable first.';
+  return command === null ? advice : `${advice} If the new version is the fix, deploy it directly: ${command}.`;
 };
 
 const findStableHealthProblem = (discovery: Discovery, stable: Deployment): HealthProblem | null => {
@@ -119,16 +121,17 @@ const findStableHealthProblem = (discovery: Discovery, stable: Deployment): Heal
   if (isDeploymentRolledOut(stable)) return null;
   const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
   const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
-  if (!isRollingOut && discovery.request.skipsAnalysis) return null;
+  const { version } = discovery.request;
+  if (!isRollingOut && version.kind === 'previous' && version.isUrgent) return null;
   if (!isRollingOut)
     return [
       'stable-not-ready',
       `has ${status.ready} of ${replicas} pods ready, ${status.available} available`,
-      buildUnhealthyStableAdvice(discovery),
+      buildUnhealthyStableAdvice(discovery, stable),
     ];
   const advice =
     discovery.request.version.kind === 'previous'
-      ? buildUnhealthyStableAdvice(discovery)
+      ? buildUnhealthyStableAdvice(discovery, stable)
       : 'Wait for it to finish, or undo it.';
   return ['stable-rolling-out', `is in the middle of a rollout: ${countsText}`, advice];
 };

@@ -4,12 +4,14 @@
 import type { ApplicationStep } from '../../../model/application.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, StageName, WriteIntent } from '../../../model/rollout.ts';
-import { doesHelmRunLast } from '../../../model/serving.ts';
+import { isRouteOwnedByHelm } from '../../../model/serving.ts';
 import { hasStageFlag } from '../../../model/stage-flags.ts';
 import type { Ms } from '../../../util/units.ts';
 import {
+  buildDesiredTraffic,
   defineStage,
   describeWaitForApiWrite,
+  describeWeightVerificationWait,
   findFreshObservation,
   isTrafficSplitByRouter,
   type StageDefinition,
@@ -73,26 +75,31 @@ export const cleanUpApplicationStage = defineApplicationStage('clean-up-applicat
   onFailure: 'go-on',
 });
 
-/** True if this promotion restores the route and the autoscaler for Helm, and so not during its cleanup. */
-export const isHandedOverToHelm = ({ plan, phase, undoes }: Rollout): boolean =>
-  doesHelmRunLast(plan) && phase === 'promoting' && !undoes;
+const shouldRestoreRouteForHelm = (rollout: Rollout): boolean =>
+  isRouteOwnedByHelm(rollout.plan) && isTrafficSplitByRouter(rollout);
 
-/** The stages that run Helm once the updated stable has all traffic. The canary stays until Helm has ended. */
 export const helmHandoverStages: readonly StageDefinition[] = [
-  defineStage('hand-over-route', 'promote-failed', {
-    applies: (rollout) => isHandedOverToHelm(rollout) && isTrafficSplitByRouter(rollout),
+  defineStage('yield-traffic', 'promote-failed', {
+    applies: shouldRestoreRouteForHelm,
+    desiredTraffic: (rollout) => ({ ...buildDesiredTraffic(rollout, 0), cohort: null }),
+    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    waitingFor: describeWeightVerificationWait,
+    deadlineMs: ({ timings }) => timings.verifyMs,
+    onFailure: 'halt',
+  }),
+  defineStage('yield-route', 'promote-failed', {
+    applies: shouldRestoreRouteForHelm,
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: (rollout) =>
       describeWaitForApiWrite(rollout) ??
       (findFreshObservation(rollout)?.restored === true ? null : 'the route to be restored'),
     onFailure: 'halt',
   }),
-  defineStage('hand-over-autoscaler', 'promote-failed', {
-    applies: (rollout) => isHandedOverToHelm(rollout) && rollout.plan.target.autoscaler !== null,
+  defineStage('yield-autoscaler', 'promote-failed', {
+    applies: ({ plan }) => isRouteOwnedByHelm(plan) && plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'halt',
   }),
-  defineApplicationStage('helm-upgrade', 'upgrade', { applies: isHandedOverToHelm, onFailure: 'halt' }),
 ];
 
 /**

@@ -1,3 +1,0 @@
-# Each entry of `images` overrides `image` for one service.
-image: ""
-images: {}
