@@ -75,7 +75,7 @@ const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): BenchProvi
   const recordingPath = join(import.meta.dirname, `../../unit/providers/vendors/recorded/${name}.json`);
   return {
     name: `\`store: ${name}\``,
-    tests: ['test/unit/providers/vendors/conformance', `store ${name},`],
+    tests: ['test/unit/providers/vendors/conformance', `vendor ${name} against`],
     triedOn: existsSync(recordingPath)
       ? (JSON.parse(readFileSync(recordingPath, 'utf8')) as { readonly of: string }).of
       : '*mock*',
