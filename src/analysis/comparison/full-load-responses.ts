@@ -9,7 +9,7 @@ import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { computeScrapedPodShare } from '../counting/step-traffic.ts';
 import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
 import { computeObservedMs, computeServiceRequestRate, countAllRequests } from '../recheck/symptom.ts';
-import { scoreHigherRate, scorePoissonExcess, scorePoissonShortfall } from './poisson.ts';
+import { type EventRate, scoreHigherRate, scorePoissonExcess, scorePoissonShortfall } from './poisson.ts';
 import { getMetricCalibration } from './verdict.ts';
 
 /** The first scrapes at full load are suspect if they have clearly less than this share of the expected responses. */
@@ -51,7 +51,7 @@ export const assessFirstResponsesAtFullLoad = (
 };
 
 /** Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. */
-const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic) => {
+const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic): EventRate => {
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
   if (recheck?.baseline != null && recheck.since >= (rollout.steps.at(-1)?.endedAt ?? 0))
     return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
