@@ -15,8 +15,8 @@ __webpack_require__.d(__webpack_exports__, {
 
 // EXTERNAL MODULE: external "node:path"
 var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/config/read.js + 67 modules
-var read = __webpack_require__(12500);
+// EXTERNAL MODULE: ./lib/config/read.js + 53 modules
+var read = __webpack_require__(72519);
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/config/text/tree.js
@@ -4726,8 +4726,8 @@ const convertAllReleases = (migrationSources, request) => {
 var rejection = __webpack_require__(99574);
 // EXTERNAL MODULE: ./lib/routers/index.js + 87 modules
 var routers = __webpack_require__(22025);
-// EXTERNAL MODULE: ./lib/bootstrap/compose.js + 140 modules
-var compose = __webpack_require__(62647);
+// EXTERNAL MODULE: ./lib/bootstrap/compose.js + 193 modules
+var compose = __webpack_require__(34160);
 // EXTERNAL MODULE: ./lib/bootstrap/configure.js
 var configure = __webpack_require__(80718);
 // EXTERNAL MODULE: ./lib/bootstrap/early-warnings.js
@@ -4906,8 +4906,8 @@ const toMigrationOutcome = (translation) => {
 
 // EXTERNAL MODULE: ./lib/github/reporters.js + 1 modules
 var reporters = __webpack_require__(70028);
-// EXTERNAL MODULE: ./lib/report/comment.js + 8 modules
-var comment = __webpack_require__(82523);
+// EXTERNAL MODULE: ./lib/report/comment.js + 9 modules
+var comment = __webpack_require__(95471);
 // EXTERNAL MODULE: ./lib/report/plain-text.js
 var plain_text = __webpack_require__(11984);
 // EXTERNAL MODULE: ./lib/report/result.js

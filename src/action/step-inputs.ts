@@ -10,7 +10,7 @@ import {
   listStepInputKeys,
 } from '../config/inputs/undeclared.ts';
 import { parseInputText } from '../config/normalise-inputs.ts';
-import type { ConfigResult } from '../config/read.ts';
+import type { ConfigResult } from '../config/result.ts';
 import { createCredentialRedactor } from '../config/secrets/without-credentials.ts';
 import { toPlainData } from '../config/text/tree.ts';
 import { isListedInAllowInput } from '../findings/allow.ts';

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Adapters } from '../commands/dispatch.ts';
+import { isReleaseSpec } from '../commands/dispatch.ts';
 import { parseWorkflowFile } from '../config/release/workflow-file.ts';
 import { EXTERNAL_CONTROLLERS } from '../controllers/adapters/index.ts';
 import { toSavedWorkflowRunInfo } from '../github/context.ts';
@@ -14,12 +15,16 @@ import type { Cluster } from '../ports/cluster.ts';
 import type { Host } from '../ports/host.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { createAuthenticators } from '../providers/auth/index.ts';
-import { createMetricsProvider } from '../providers/index.ts';
+import {
+  createMetricsProvider,
+  listMetricsProviderNotices,
+  listMetricsProviderPermissions,
+} from '../providers/index.ts';
 import { createLoadSender } from '../providers/load/sender.ts';
 import { PRESETS } from '../providers/presets/index.ts';
 import { withDirectScrape } from '../providers/scrape/direct/index.ts';
-import { withWebAndExternalMetrics } from '../providers/web/index.ts';
-import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { listWebAndExternalMetricPermissions, withWebAndExternalMetrics } from '../providers/web/index.ts';
+import type { JobDependencies, MemberSettings } from '../rollout/reconciler/context.ts';
 import { listOpenRollouts } from '../rollout/state/open-rollouts.ts';
 import { createStateStore } from '../rollout/state/state-store.ts';
 import { createJobWatchdog } from '../rollout/watchdog/index.ts';
@@ -34,13 +39,16 @@ import { ok, problem } from '../util/units.ts';
 import { type Application, createApplication } from '../whole-release/application.ts';
 import { withMaskedPodLogs } from '../whole-release/secrets.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
-import { getParsedSpec, loadConfigurationForControllerMode } from './configure.ts';
+import { getParsedSpec, loadConfigurationForControllerMode, loadMemberConfiguration } from './configure.ts';
 import { readCredentialFile } from './files/job-file.ts';
 import type { Invocation } from './invocation.ts';
 import { createInputRedactor, type ReportingContext, reportOtherJobsRolloutToGitHub } from './reporting.ts';
 
 /** The spec fields that releases and control commands, such as `abort`, have in common. */
-type CommonSpec = Pick<Spec | ControlSpec, 'application' | 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
+type CommonSpec = Pick<
+  Spec | ControlSpec,
+  'application' | 'namespace' | 'deployment' | 'group' | 'podLogs' | 'sources'
+> &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
 
 export const generateRandomToken = (): string => randomBytes(12).toString('hex');
@@ -129,19 +137,65 @@ export const createCommandAdapters = (
     workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
     workloads: WORKLOADS,
     controllers: EXTERNAL_CONTROLLERS,
-    // The watchdog Job's settings come from the inputs, and never from the rollout's saved state. People who cannot
-    // change the workflow may still be able to write that state.
-    watchdog: createJobWatchdog(spec.watchdog ?? null),
-    jobs: spec.jobs ?? [],
-    load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),
     files,
-    source: createMetricsSource(run, spec, cluster),
-    readsLogs: spec.podLogs !== 'off',
+    ...createDeploymentAdapters(run, spec, cluster),
+    findMemberSettings: createMemberSettingsLookup(run, spec, cluster),
     presets: PRESETS,
     ...createWorkflowDependencies(run, reporting),
     clock: systemClock,
     openStateStore: (target) => openRolloutStateStore(cluster, target),
     listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
+  };
+};
+
+const createDeploymentAdapters = (
+  run: Invocation,
+  spec: CommonSpec,
+  cluster: ConnectedCluster,
+): MemberSettings['adapters'] => ({
+  // The watchdog Job's settings come from the inputs, and never from the rollout's saved state. People who cannot
+  // change the workflow may still be able to write that state.
+  watchdog: createJobWatchdog(spec.watchdog ?? null),
+  jobs: spec.jobs ?? [],
+  load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),
+  source: createMetricsSource(run, spec, cluster),
+  readsLogs: spec.podLogs !== 'off',
+});
+
+export const describeMetricSourceNeeds = (
+  spec: Spec | ControlSpec,
+  cluster: Cluster,
+): Pick<MemberSettings, 'sourcePermissions' | 'sourceNotices'> => {
+  if (!isReleaseSpec(spec)) return { sourcePermissions: [], sourceNotices: [] };
+  const namespace = spec.namespace ?? cluster.defaultNamespace;
+  return {
+    sourcePermissions: [
+      ...listMetricsProviderPermissions(spec.sources),
+      ...listWebAndExternalMetricPermissions(spec, namespace),
+    ],
+    sourceNotices: listMetricsProviderNotices(spec.sources, namespace),
+  };
+};
+
+/** The settings are cached, because a metrics provider keeps what pre-flight has learned about the service. */
+const createMemberSettingsLookup = (
+  run: Invocation,
+  { group }: CommonSpec,
+  cluster: ConnectedCluster,
+): ((deployment: string) => MemberSettings | null) => {
+  const settingsByName = new Map<string, MemberSettings>();
+  return (deployment) => {
+    const cached = settingsByName.get(deployment);
+    if (cached !== undefined) return cached;
+    const spec = getParsedSpec(loadMemberConfiguration(run, deployment));
+    if (spec === null) return null;
+    const settings = {
+      spec: { ...spec, ...(group && { group }) },
+      adapters: createDeploymentAdapters(run, spec, cluster),
+      ...describeMetricSourceNeeds(spec, cluster),
+    };
+    settingsByName.set(deployment, settings);
+    return settings;
   };
 };
 

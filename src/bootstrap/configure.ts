@@ -1,7 +1,9 @@
 import { basename, dirname, relative, sep } from 'node:path';
 import type { RawConfigText } from '../config/create-reader.ts';
-import { type ConfigResult, deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
+import { selectMemberConfigText } from '../config/group.ts';
+import { deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
 import type { AdapterCatalog } from '../config/release/routes.ts';
+import type { ConfigResult } from '../config/result.ts';
 import { findCredentialsInText } from '../config/text/credentials.ts';
 import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../config/text/path.ts';
 import { stripSurroundingQuotes } from '../config/text/quotes.ts';
@@ -80,7 +82,18 @@ export const loadConfiguration = (run: Invocation): ConfigResult => {
   return deferControllerDependentErrors(nativeResult, loadConfigurationForControllerMode(run, 'followed'));
 };
 
-export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult => {
+export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult =>
+  parseConfigToSpec({ ...loadConfigText(run), hasExternalController: mode === 'followed' }, ADAPTER_CATALOG);
+
+/** Parses the configuration of one Deployment in a release of several. */
+export const loadMemberConfiguration = (run: Invocation, deployment: string): ConfigResult => {
+  const text = selectMemberConfigText(loadConfigText(run), deployment);
+  // `sweep` may have `namespace: *`, which cannot be combined with a Deployment.
+  const namespace = text.inputs['namespace']?.replace('*', '') ?? '';
+  return parseConfigToSpec({ ...text, inputs: { ...text.inputs, namespace } }, ADAPTER_CATALOG);
+};
+
+const loadConfigText = (run: Invocation): RawConfigText => {
   const { issue, ...files } = loadConfigFile(run);
   // Credentials do not belong in the config file, and any that are committed there have already leaked. They are still
   // masked in the log.
@@ -102,19 +115,15 @@ export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' 
     manifest === undefined
       ? values
       : { ...values, manifest: toWorkspaceRelativePath(stripSurroundingQuotes(manifest), workspace) };
-  return parseConfigToSpec(
-    {
-      inputs,
-      unknownInputs: unknown,
-      ...files,
-      fileIssue: issue,
-      readWorkspaceFile: readInputFile,
-      isJobFile,
-      findConversions: run.findConversions,
-      hasExternalController: mode === 'followed',
-    },
-    ADAPTER_CATALOG,
-  );
+  return {
+    inputs,
+    unknownInputs: unknown,
+    ...files,
+    fileIssue: issue,
+    readWorkspaceFile: readInputFile,
+    isJobFile,
+    findConversions: run.findConversions,
+  };
 };
 
 /** Returns the spec of the release or control command, or null if the configuration is invalid. */

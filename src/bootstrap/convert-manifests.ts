@@ -1,7 +1,7 @@
 // Uses kubectl or Helm to convert manifests that the built-in parser rejects. The configuration is parsed twice,
 // because the parser cannot run programs. The first pass finds those manifests, and the second uses their conversions.
 
-import type { ConfigResult } from '../config/read.ts';
+import type { ConfigResult } from '../config/result.ts';
 import type { Conversions } from '../kube/manifests/read.ts';
 import { createLocalTools } from '../system/tools.ts';
 import { convertUnparsedYamlWithKubectlOrHelm } from '../whole-release/objects/convert.ts';

@@ -10,14 +10,13 @@ import { withRateLimitRetry } from '../github/retrying-client.ts';
 import type { RunOutcome } from '../model/outcome.ts';
 import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejectedRunOutcome } from '../model/rejection.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
-import { listMetricsProviderNotices, listMetricsProviderPermissions } from '../providers/index.ts';
-import { listWebAndExternalMetricPermissions } from '../providers/web/index.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { systemClock } from '../system/clock.ts';
 import {
   connectToCluster,
   createCommandAdapters,
   createCommandHost,
+  describeMetricSourceNeeds,
   generateRandomToken,
   type RunIds,
 } from './compose.ts';
@@ -93,17 +92,9 @@ const authoriseAndRunRelease = async (
     return toJobResult(buildKubeconfigRejection(cluster.problem));
   }
 
-  const namespace = spec.namespace ?? cluster.value.defaultNamespace;
   const host = createCommandHost({ ...run, context }, reporting, spec, cluster.value, ids);
   const adapters = createCommandAdapters(run, reporting, spec, cluster.value);
-  return runReleaseCommand(host, adapters, {
-    spec,
-    sourcePermissions: [
-      ...listMetricsProviderPermissions(spec.sources),
-      ...listWebAndExternalMetricPermissions(spec, namespace),
-    ],
-    sourceNotices: listMetricsProviderNotices(spec.sources, namespace),
-  });
+  return runReleaseCommand(host, adapters, { spec, ...describeMetricSourceNeeds(spec, cluster.value) });
 };
 
 const openCommandReplyThread = (run: Invocation, reporting: ReportingContext, commandName: string): CommandThread => {

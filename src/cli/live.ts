@@ -1,5 +1,6 @@
 // Keeps the live view on the screen while this process runs a rollout.
 
+import { listMembers } from '../model/group.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { systemClock } from '../system/clock.ts';
 import type { CliContext } from './subcommand.ts';
@@ -71,7 +72,8 @@ export const createLiveView = (cli: CliContext): LiveView => {
   return {
     watch: (rollout) => {
       if (!isLive) return;
-      rollouts.set(`${rollout.plan.target.namespace}/${rollout.plan.target.deployment}`, rollout);
+      for (const member of listMembers(rollout))
+        rollouts.set(`${member.plan.target.namespace}/${member.plan.target.deployment}`, member);
       stop ??= startRedrawing();
     },
     stop: () => stop?.(),

@@ -1,17 +1,8 @@
 // Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests. This file covers the steps before the
 // pre-flight checks, and releases that need no canary.
 
-import { withoutAllowedWarnings } from '../findings/allow.ts';
-import { createFinding, type Finding, formatWarningText } from '../findings/finding.ts';
-import { hasMovingTag } from '../kube/objects/image-name.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  type KubeObject,
-  NAMESPACE,
-  type ObjectRef,
-} from '../kube/objects/objects.ts';
+import { createFinding, type Finding, formatNoteLine, formatWarningText } from '../findings/finding.ts';
+import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../kube/objects/objects.ts';
 import { formatRoleYaml } from '../kube/objects/rbac.ts';
 import { describeApplicationChanges } from '../model/application.ts';
 import type { FirstRelease, RunOutcome } from '../model/outcome.ts';
@@ -19,26 +10,19 @@ import type { Reason } from '../model/reason.ts';
 import { buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
-import type { PreflightResult } from '../preflight/preflight.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import type { Application } from '../whole-release/application.ts';
 import { applyWithoutCanary } from '../whole-release/direct.ts';
 import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
 import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
-import {
-  addReleasePlanToPreflightResult,
-  buildRolloutSpecFromReleasePlan,
-  wrapClusterClientWithPlannedObjects,
-} from '../whole-release/plan/canary.ts';
-import { type ApplicationPlan, planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
-import type { PlanningContext } from '../whole-release/plan/planning.ts';
+import type { ApplicationPlan } from '../whole-release/plan/application-plan.ts';
 import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
-import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
 import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
+import { createApplicationLogger } from './application-logger.ts';
+import type { DirectReleasePlan } from './application-preflight.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 
@@ -48,11 +32,6 @@ export interface ApplicationInput extends JobDependencies, Pick<TurnInput, 'open
   readonly store: StateStore;
   readonly files: Application;
 }
-
-const createApplicationLogger =
-  ({ log, clock }: ApplicationInput, level: 'info' | 'warning' = 'info') =>
-  (text: string): void =>
-    log({ at: clock.now(), group: 'Application', level, text });
 
 /**
  * Loads the Helm chart or the manifests, and adds their digest to the spec. Comparing digests shows whether an open
@@ -117,87 +96,6 @@ export const findOtherDeployments = async (
   return revision.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
 };
 
-/** The plan for a release without a canary: a first install, or one that leaves stable's pods unchanged. */
-export interface DirectReleasePlan {
-  readonly kind: 'direct';
-  readonly planned: ApplicationPlan;
-}
-
-/**
- * Warns about tags such as `latest`. The manifests still name the same image, so a new build pushed under that tag is
- * not released.
- */
-const checkMovingTags = (deployment: KubeObject | null): readonly Finding[] =>
-  listWorkloadImages(deployment)
-    .filter(({ image }) => hasMovingTag(image))
-    .map(({ image }) =>
-      createFinding(
-        'image-mutable-tag',
-        'image',
-        `If ${image} was pushed again, that build was not released`,
-        'Give each build its own tag, such as the commit, or use its digest',
-      ),
-    );
-
-/**
- * Plans the changes of the Helm chart or the manifests. Runs the pre-flight checks on the Deployment if there is
- * anything for a canary to test.
- */
-export const runPreflightForChartOrManifests = async <Input extends ApplicationInput>(
-  input: Input,
-  namespace: string,
-  runPreflight: (input: Input) => Promise<PreflightResult>,
-): Promise<PreflightResult | DirectReleasePlan> => {
-  const { spec, cluster, rolloutId, cancelled: signal } = input;
-  if (spec.application === undefined && (spec.command !== 'rollback' || spec.workload !== undefined))
-    return runPreflight(input);
-  const ref = createObjectRef(DEPLOYMENT, namespace, spec.deployment);
-  const stableResult = await cluster.read(ref, signal);
-  if (stableResult.kind !== 'ok' && stableResult.kind !== 'missing') {
-    if (spec.application === undefined) return runPreflight(input);
-    return { kind: 'rejected', findings: [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)] };
-  }
-
-  const stable = stableResult.kind === 'ok' ? stableResult.value : null;
-  const planning: PlanningContext = { application: input.files, spec, namespace, rolloutId, stable, signal };
-  const planResult = await planMultiObjectRelease(
-    planning,
-    input.routers.flatMap(({ kinds }) => kinds),
-  );
-  if (!planResult.ok) return { kind: 'rejected', findings: planResult.problem };
-  if (planResult.value === null) return runPreflight(input);
-  const applicationPlan = {
-    ...planResult.value,
-    warnings: withoutAllowedWarnings(planResult.value.warnings, spec.surroundings.allow),
-  };
-
-  let preflightResult: PreflightResult = { kind: 'unchanged', left: applicationPlan.warnings };
-  const specForCanary = buildRolloutSpecFromReleasePlan(planning, applicationPlan);
-  if (specForCanary !== null) {
-    const plannedCluster = wrapClusterClientWithPlannedObjects(cluster, applicationPlan);
-    preflightResult = await runPreflight({ ...input, spec: specForCanary, cluster: plannedCluster });
-  }
-  if (spec.command !== 'plan' && preflightResult.kind !== 'rejected') {
-    const log = createApplicationLogger(input);
-    if (applicationPlan.plan.via === 'helm') await repairFieldManagers(cluster, applicationPlan.items, log);
-    if (preflightResult.kind === 'ready')
-      for (const line of describeApplicationChanges(applicationPlan.plan)) log(line);
-  }
-  if (preflightResult.kind !== 'unchanged')
-    return addReleasePlanToPreflightResult(preflightResult, planning, applicationPlan);
-
-  const movingTagWarnings = withoutAllowedWarnings(
-    applicationPlan.plan.isFirst ? [] : checkMovingTags(applicationPlan.main),
-    spec.surroundings.allow,
-  );
-  if (!applicationPlan.hasChanges) return { ...preflightResult, left: [...preflightResult.left, ...movingTagWarnings] };
-  const plan = toPlanWithoutCanary(applicationPlan.plan, spec.deployment);
-  return {
-    kind: 'direct',
-    planned: { ...applicationPlan, plan, warnings: [...applicationPlan.warnings, ...movingTagWarnings] },
-  };
-};
-
 const buildTaskContextWithoutCanary = (
   input: ApplicationInput,
   { planned }: DirectReleasePlan,
@@ -205,10 +103,13 @@ const buildTaskContextWithoutCanary = (
 ): TaskContext => ({
   application: input.files,
   plan: planned.plan,
-  stable: createObjectRef(DEPLOYMENT, namespace, input.spec.deployment),
+  stable:
+    planned.named.find(({ live }) => live !== null)?.ref ??
+    createObjectRef(DEPLOYMENT, namespace, input.spec.deployment),
   rolloutId: input.rolloutId,
   readyMs: input.spec.readyTimeoutMs,
   rollout: null,
+  members: [],
   log: createApplicationLogger(input),
 });
 
@@ -245,11 +146,12 @@ const explainWhyNoCanary = ({ plan }: ApplicationPlan): string =>
 
 const buildOutcomeOfReleaseWithoutCanary = (
   { spec, rolloutId }: ApplicationInput,
-  { plan, main }: ApplicationPlan,
+  { plan, named }: ApplicationPlan,
   namespace: string,
   { status, reason, times, findings, role }: Pick<FirstRelease, 'status' | 'reason' | 'times' | 'findings' | 'role'>,
 ): RunOutcome => {
-  const images = [...new Set([...spec.images, ...listWorkloadImages(main)].map(({ image }) => image))];
+  const releasedImages = named.flatMap(({ item }) => listWorkloadImages(item?.next ?? null));
+  const images = [...new Set([...spec.images, ...releasedImages].map(({ image }) => image))];
   const subject = { namespace, deployment: spec.deployment, images };
   return { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role, application: plan };
 };
@@ -284,7 +186,10 @@ export const runReleaseWithoutCanary = async (
   const logWarning = createApplicationLogger(input, 'warning');
   const explanation = explainWhyNoCanary(planned);
   for (const line of [explanation, ...describeApplicationChanges(planned.plan)]) context.log(line);
-  for (const warning of planned.warnings) logWarning(formatWarningText(warning));
+  for (const finding of planned.warnings) {
+    if (finding.severity === 'note') context.log(formatNoteLine(finding));
+    else logWarning(formatWarningText(finding));
+  }
 
   const findings = [...planned.warnings];
   const reportLeftOver = (note: string): void => {

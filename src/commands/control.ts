@@ -7,6 +7,7 @@ import {
   type RolloutCommand,
   wasCommandSentByEarlierAttempt,
 } from '../model/command.ts';
+import { getLeadMember } from '../model/group.ts';
 import type { ReleaseSubject } from '../model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Rollout } from '../model/rollout.ts';
@@ -27,16 +28,13 @@ import { findUntilGateProblem } from '../rollout/machine/gates.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
 import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { createContextForRollout } from '../rollout/reconciler/context.ts';
 import { findMissingJobManifest } from '../rollout/reconciler/jobs.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
+import { loadReleaseState } from '../rollout/reconciler/reservations.ts';
 import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { findMissingMetricInputs } from '../rollout/reconciler/sampling.ts';
-import {
-  createContextForSavedRollout,
-  type TakeoverOptions,
-  type TakeoverRefusal,
-  takeOverRollout,
-} from '../rollout/reconciler/takeover.ts';
+import { type TakeoverOptions, type TakeoverRefusal, takeOverRollout } from '../rollout/reconciler/takeover.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 
@@ -84,9 +82,10 @@ export const sendRolloutCommand = async (
 ): Promise<JobResult> => {
   const input = { ...controlInput, commandId: appendWorkflowStepToCommandId(controlInput.commandId, run) };
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  const target = { namespace, deployment: input.spec.deployment ?? '' };
-  const commandContext: CommandContext = { input, name, run, target, store: input.openStateStore(target) };
-  const state = await commandContext.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+  const deployment = input.spec.deployment ?? '';
+  const { owner, store, state } = await loadReleaseState(input.openStateStore({ namespace, deployment }));
+  const target = { namespace, deployment: owner ?? deployment };
+  const commandContext: CommandContext = { input, name, run, target, store };
   if (state.kind === 'failed') {
     if (state.problem.kind === 'forbidden') {
       const externalResult = await sendToExternalController();
@@ -95,7 +94,7 @@ export const sendRolloutCommand = async (
     return rejectCommandForApiError(input, state.problem, 'the rollout');
   }
 
-  if (state.kind === 'none') {
+  if (state.kind === 'none' || state.saved.kind === 'reserved') {
     if (isWorkflowRerun(run) && (await wasReleaseAlreadyPromoted(commandContext)))
       return buildAlreadyPromotedResult(commandContext);
     const externalResult = await sendToExternalController();
@@ -118,7 +117,7 @@ export const sendRolloutCommand = async (
   const rejectionReason = findTakeoverRejectionReason(commandContext, rollout);
   if (rejectionReason !== null) return refuse(rejectionReason);
   if (name === 'resume' || name === 'promote') {
-    const missingInputs = await input.application?.explainCannotPromote(rollout);
+    const missingInputs = await input.application?.explainCannotPromote(getLeadMember(rollout));
     if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
   }
   return takeOverAndApplyCommand(commandContext);
@@ -130,7 +129,9 @@ export const sendRolloutCommand = async (
  */
 const wasReleaseAlreadyPromoted = async ({ input, name, run, target }: CommandContext): Promise<boolean> => {
   if (name !== 'resume' && name !== 'promote') return false;
-  const refs = input.workloads.map((workload) => workload.getStableRef(target.namespace, target.deployment));
+  const refs = (input.spec.group ?? [target.deployment]).flatMap((deployment) =>
+    input.workloads.map((workload) => workload.getStableRef(target.namespace, deployment)),
+  );
   const records = await Promise.all(refs.map((ref) => readLastRelease(input.cluster, ref)));
   return records.some((lastRelease) => isSameWorkflowRun(run, lastRelease) && lastRelease.isRollback !== true);
 };
@@ -190,7 +191,7 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
   if (getFailedCanaryExpiry(rollout) !== null && name !== 'abort')
     return 'the canary failed and is kept for debugging. Re-run the release job to retry, or run `command: abort` to delete it';
   if (name === 'resume' || name === 'promote') {
-    const missingInputs = describeInputsMissingForTakeover(input, rollout);
+    const missingInputs = findMemberProblem(input, rollout, describeInputsMissingForTakeover);
     if (missingInputs !== null) return `no run controls this rollout, so this job must take over, and ${missingInputs}`;
   }
   // A rollback that halted is retried by sending `abort` again.
@@ -198,7 +199,23 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
   const reopenedRollout = reopenSavedRollout(rollout, null, input.clock.now());
   const commandRejection = findCommandRejection(reopenedRollout, buildRolloutCommand(input, name));
   if (commandRejection !== null) return commandRejection;
-  return name === 'resume' ? findMissingJobManifest(input, rollout) : null;
+  return name === 'resume' ? findMemberProblem(input, rollout, findMissingJobManifest) : null;
+};
+
+/** Checks each member of a rollout with its own settings, and returns the first problem. */
+const findMemberProblem = (
+  input: ControlInput,
+  rollout: Rollout,
+  findProblem: (input: ControlInput, member: Rollout) => string | null,
+): string | null => {
+  if (rollout.members === undefined) return findProblem(input, rollout);
+  for (const member of rollout.members) {
+    const settings = input.findMemberSettings?.(member.plan.target.deployment);
+    const spec = { ...input.spec, sources: (settings ?? input).spec.sources };
+    const problem = findProblem({ ...input, ...settings?.adapters, spec }, member);
+    if (problem !== null) return problem;
+  }
+  return null;
 };
 
 /** Names the inputs that this job lacks to continue the rollout's metrics or load. Returns null if it has them all. */
@@ -316,7 +333,7 @@ const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending
   const takeover = await takeOverRollout(
     deps,
     (saved) => chooseCommandTakeoverAction(commandContext, saved, isPending),
-    createContextForSavedRollout,
+    createContextForRollout,
   );
   if (takeover.kind === 'none') return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
   if (takeover.kind === 'held')

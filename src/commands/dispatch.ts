@@ -25,6 +25,7 @@ import { pinStableToRunningDigest, resolveMovingTags, withoutMovingTagWarning } 
 import { addRbacRoleToChartOrManifestRejection } from './permissions.ts';
 import { finishRolloutInPostStep } from './post-step.ts';
 import { type ReleaseInput, recoverRolloutsOfEarlierRuns, runCanaryRelease } from './release.ts';
+import { withGroupOfLastRelease } from './rollback-group.ts';
 import { runStatusCommand } from './status.ts';
 import { runSweepCommand } from './sweep.ts';
 
@@ -90,6 +91,7 @@ export const runReleaseCommand = async (
   const requested: ReleaseCommandInput = {
     ...buildCommandDependencies(host, adapters),
     ...request,
+    spec: await withGroupOfLastRelease(request.spec, namespace, adapters, host.cancelled),
     rolloutId: host.identity.rolloutId,
     store: adapters.openStateStore({ namespace, deployment }),
   };

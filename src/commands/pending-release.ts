@@ -2,12 +2,14 @@
 // anything else.
 
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
+import { listNamedDeployments } from '../model/group.ts';
 import type { ReleaseSubject } from '../model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { releaseLock, renewLeaseUntilAborted } from '../rollout/reconciler/lease.ts';
+import { loadReleaseState } from '../rollout/reconciler/reservations.ts';
 import { sleepIgnoringCancellation } from '../rollout/reconciler/retry.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
@@ -41,8 +43,10 @@ const isPendingHelmRevisionFromThisTool = async (
   namespace: string,
   pendingRevision: HelmRevision,
 ): Promise<boolean> => {
-  const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, spec.deployment), createApiTimeoutSignal());
-  if (isRevisionStartedByThisAction(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
+  for (const name of listNamedDeployments(spec)) {
+    const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, name), createApiTimeoutSignal());
+    if (isRevisionStartedByThisAction(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
+  }
   // The action recognises its own pending Helm revision by an annotation on the Deployment. A first install has no
   // Deployment to annotate, so its only trace is the lock that it left behind.
   const state = await store.load(createApiTimeoutSignal());
@@ -80,7 +84,7 @@ export const recoverPendingHelmRelease = async (
   helm: HelmClient,
   subject: NamespacedSubject,
 ): Promise<JobResult | null> => {
-  const { files, cluster, store, clock, spec } = input;
+  const { files, cluster, clock, spec } = input;
   const { namespace } = subject;
   const lockUntil = clock.now() + spec.lockWaitMs;
   let handledRevisionNumber = 0;
@@ -108,6 +112,7 @@ export const recoverPendingHelmRelease = async (
       continue;
     }
 
+    const { store } = await loadReleaseState(input.store);
     const lockResult = await store.acquire(input.holder, AbortSignal.timeout(LOCK_ACQUIRE_TIMEOUT_MS));
     if (lockResult.kind === 'failed')
       return toJobResult(
@@ -120,10 +125,10 @@ export const recoverPendingHelmRelease = async (
       continue;
     }
     const leaseAbort = new AbortController();
-    const leaseRenewal = renewLeaseUntilAborted(input, leaseAbort.signal, () => undefined);
+    const leaseRenewal = renewLeaseUntilAborted({ store, clock }, leaseAbort.signal, () => undefined);
     await waitForHelmRevisionRecovery(input, helm, namespace, latestRevision).finally(() => leaseAbort.abort());
     await leaseRenewal;
-    await releaseLock(input, lockResult.rollout === null ? 'delete' : 'keep');
+    await releaseLock({ store, clock }, lockResult.rollout === null ? 'delete' : 'keep');
     handledRevisionNumber = latestRevision.number;
   }
 };

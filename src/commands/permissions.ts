@@ -1,21 +1,34 @@
 // Collects the RBAC permissions for a release, including those for the other objects in `helm`, `apply` and
 // `followers`.
 
+import { listNamedDeployments } from '../model/group.ts';
 import { buildRejectionFromFindings } from '../model/rejection.ts';
 import type { PreflightInput } from '../preflight/context.ts';
 import type { NeededPermissions } from '../preflight/needed-permissions.ts';
 import { discoverReleasePermissions } from '../preflight/preflight.ts';
 import { mergeRbacRolesInAdvice } from '../preflight/role-advice.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { mapInBatches } from '../util/batches.ts';
 import type { Application } from '../whole-release/application.ts';
 import { listPermissionsForReleaseKinds } from '../whole-release/plan/permissions.ts';
+import { selectMemberInput } from './application-preflight.ts';
 
-export type PermissionsInput = PreflightInput & { readonly files: Application };
+export type PermissionsInput = PreflightInput &
+  Pick<JobDependencies, 'findMemberSettings'> & { readonly files: Application };
 
 export const listAllReleasePermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
-  const { permissions, watchdog } = await discoverReleasePermissions(input);
-  const applicationRules = await listPermissionsForReleaseKinds({ ...input, application: input.files, stable: null });
-  return { permissions: [...permissions, ...applicationRules], watchdog };
+  const members = await mapInBatches(listNamedDeployments(input.spec), (name) =>
+    discoverReleasePermissions(selectMemberInput(input, name)),
+  );
+  const planning = { ...input, application: input.files, stable: null, deployments: [], services: [] };
+  return {
+    permissions: [
+      ...members.flatMap(({ permissions }) => permissions),
+      ...(await listPermissionsForReleaseKinds(planning)),
+    ],
+    watchdog: members.flatMap(({ watchdog }) => watchdog ?? []).join('---\n') || null,
+  };
 };
 
 /**

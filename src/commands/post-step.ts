@@ -4,13 +4,9 @@ import type { Rollout } from '../model/rollout.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import { isTerminalPhase } from '../rollout/machine/stage.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { createContextForRollout } from '../rollout/reconciler/context.ts';
 import { runRolloutToEnd } from '../rollout/reconciler/run-to-end.ts';
-import {
-  createContextForSavedRollout,
-  type TakeoverOptions,
-  type TakeoverRefusal,
-  takeOverRollout,
-} from '../rollout/reconciler/takeover.ts';
+import { type TakeoverOptions, type TakeoverRefusal, takeOverRollout } from '../rollout/reconciler/takeover.ts';
 import type { Ms } from '../util/units.ts';
 
 const TAKEOVER_RETRY_INTERVAL_MS = 3_000;
@@ -24,7 +20,7 @@ export const finishRolloutInPostStep = async (
   giveUpAt: Ms,
 ): Promise<PostStepResult> => {
   for (;;) {
-    const takeover = await takeOverRollout(input, choosePostStepAction, createContextForSavedRollout);
+    const takeover = await takeOverRollout(input, choosePostStepAction, createContextForRollout);
     if (takeover.kind === 'taken') {
       const { rollout, context, first } = takeover;
       const events = [...first];

@@ -2,6 +2,7 @@ import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { hashManifestTemplate, listRequestedImages } from '../kube/objects/manifest.ts';
 import type { RolloutCommand } from '../model/command.ts';
+import { getStateOwner, listNamedDeployments } from '../model/group.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
@@ -15,15 +16,12 @@ import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../rollout
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
 import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { createContextForRollout } from '../rollout/reconciler/context.ts';
 import { isRollbackRelease } from '../rollout/reconciler/last-release.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../rollout/reconciler/progress-log.ts';
+import { loadReleaseState } from '../rollout/reconciler/reservations.ts';
 import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
-import {
-  createContextForSavedRollout,
-  type LockHeldResult,
-  type TakeoverOptions,
-  takeOverRollout,
-} from '../rollout/reconciler/takeover.ts';
+import { type LockHeldResult, type TakeoverOptions, takeOverRollout } from '../rollout/reconciler/takeover.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 import { hasSameReleaseDigest } from '../whole-release/source.ts';
@@ -48,14 +46,13 @@ export type RecoveryResult =
   | { readonly kind: 'free'; readonly warning: Finding | null };
 
 const NO_OPEN_ROLLOUT: RecoveryResult = { kind: 'free', warning: null };
-const STATE_LOAD_TIMEOUT_MS = 30_000;
 const LOCK_POLL_INTERVAL_MS = 2_000;
 
 /**
  * Handles a rollout that is already open, based on its state and Lease. If another run controls it, this run waits or
  * is rejected. An orphaned rollout of the same release is normally resumed, and any other is ended first.
  */
-export const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject): Promise<RecoveryResult> => {
+const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject): Promise<RecoveryResult> => {
   const giveUpAt = input.clock.now() + input.spec.lockWaitMs;
   let lastLogged = { holder: '', at: 0 };
   for (;;) {
@@ -70,6 +67,18 @@ export const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseS
     }
     await input.clock.sleepUntil(input.clock.now() + LOCK_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
   }
+};
+
+/** Handles the open rollouts of all Deployments that this run names. */
+export const recoverOpenRollouts = async (input: RecoveryInput, subject: ReleaseSubject): Promise<RecoveryResult> => {
+  let warning: Finding | null = null;
+  for (const deployment of listNamedDeployments(input.spec)) {
+    const store = deployment === input.spec.deployment ? input.store : input.store.openOther(deployment);
+    const result = await recoverOpenRollout({ ...input, store }, subject);
+    if (result.kind === 'ended') return result;
+    warning ??= result.warning;
+  }
+  return { kind: 'free', warning };
 };
 
 /**
@@ -87,10 +96,11 @@ const buildRecoveryResultThatEndsRun = (outcome: RunOutcome): RecoveryResult => 
 });
 
 const tryRecoverOpenRollout = async (
-  input: RecoveryInput,
+  ownInput: RecoveryInput,
   subject: ReleaseSubject,
 ): Promise<RecoveryResult | { readonly kind: 'held'; readonly held: LockHeldResult }> => {
-  const state = await input.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+  const { store, state } = await loadReleaseState(ownInput.store);
+  const input = { ...ownInput, store };
   if (state.kind === 'failed') {
     // The pre-flight checks report this missing RBAC permission together with all the others.
     if (state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
@@ -120,7 +130,7 @@ const tryRecoverOpenRollout = async (
   const takeover = await takeOverRollout(
     input,
     (saved) => chooseTakeoverAction(input, saved, isRevertToStable),
-    createContextForSavedRollout,
+    createContextForRollout,
   );
   if (takeover.kind === 'none') return NO_OPEN_ROLLOUT;
   if (takeover.kind === 'held') return { kind: 'held', held: takeover };
@@ -129,8 +139,8 @@ const tryRecoverOpenRollout = async (
   if (takeover.kind !== 'taken')
     return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('lock-held', takeover.why, subject));
 
-  const { namespace, deployment } = takeover.rollout.plan.target;
-  input.onLocked({ namespace, deployment });
+  const { target } = takeover.rollout.plan;
+  input.onLocked({ namespace: target.namespace, deployment: getStateOwner(target) });
   const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.first);
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
     return { kind: 'ended', result: reconcileResult };
@@ -195,14 +205,16 @@ export const isRolloutOfSameRelease = (
   {
     application,
     command,
+    group = [],
     images,
     manifest,
     workload,
-  }: Pick<Spec, 'application' | 'command' | 'images' | 'manifest' | 'workload'>,
+  }: Pick<Spec, 'application' | 'command' | 'group' | 'images' | 'manifest' | 'workload'>,
   { plan }: Pick<Rollout, 'plan'>,
 ): boolean => {
   const { target } = plan;
   if (workload !== target.succeeds?.workload) return false;
+  if (group.some((name) => !target.group?.includes(name))) return false;
   if (target.application !== undefined || application?.digest !== undefined) {
     if (command === 'rollback') return isRollbackRelease(target);
     return hasSameReleaseDigest(application ?? {}, target.application?.digest);

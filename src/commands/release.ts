@@ -5,6 +5,7 @@ import type { LastRelease } from '../kube/objects/last-release.ts';
 import { listRequestedImages } from '../kube/objects/manifest.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
+import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../model/group.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
@@ -13,32 +14,36 @@ import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import { buildFirstReleasePlan } from '../preflight/first-release.ts';
 import { validateAndPlanCheckJobs } from '../preflight/jobs.ts';
-import { buildPlanDetails } from '../preflight/plan-details.ts';
-import { type PreflightResult, type ReadyPreflight, runPreflight } from '../preflight/preflight.ts';
+import { buildPlanDetails, combinePlanDetails } from '../preflight/plan-details.ts';
+import { type PreflightResult, runPreflight } from '../preflight/preflight.ts';
 import { buildUnchangedOutcome } from '../preflight/unchanged.ts';
 import { withWorkflowChecks } from '../preflight/workflows.ts';
 import { buildWorkloadRequest } from '../preflight/workload-request.ts';
+import { combineMembers } from '../rollout/machine/group/view.ts';
 import { createInitialRollout } from '../rollout/machine/start.ts';
-import { createReconcileContext, type JobDependencies } from '../rollout/reconciler/context.ts';
+import { createContextForRollout, type JobDependencies } from '../rollout/reconciler/context.ts';
 import {
   type PreparedFirstRelease,
   recoverFirstRelease,
   runFirstRelease,
 } from '../rollout/reconciler/first-release.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
+import { releaseLock } from '../rollout/reconciler/lease.ts';
+import { reserveDeployments } from '../rollout/reconciler/reservations.ts';
 import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { mapInBatches } from '../util/batches.ts';
 import type { Ms } from '../util/units.ts';
 import type { Application } from '../whole-release/application.ts';
 import {
   buildPlanOutcomeWithoutCanary,
   createNamespaceIfRequested,
-  type DirectReleasePlan,
   findOtherDeployments,
-  runPreflightForChartOrManifests,
   runReleaseWithoutCanary,
 } from './application.ts';
-import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollout } from './recovery.ts';
+import type { CanaryPlans, DirectReleasePlan } from './application-preflight.ts';
+import { runReleasePreflight, selectMemberInput } from './application-preflight.ts';
+import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
 import {
   areRelatedRolloutsUnchanged,
@@ -144,7 +149,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   }
 
   // Run the pre-flight checks. Cancellation is tested first, because aborted checks look like an unreachable cluster.
-  const preflight = await runPreflightForChartOrManifests(input, namespace, (checkInput) =>
+  const preflight = await runReleasePreflight(input, namespace, (checkInput) =>
     runDeploymentPreflight(checkInput, namespace),
   );
   if (input.cancelled.aborted) {
@@ -173,25 +178,34 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   // Release the new version. Only a change to the pods of an existing Deployment gets a canary.
   if (preflight.kind === 'first') return runFirstRelease(input, preflight, subject);
   if (preflight.kind === 'direct') return runReleaseWithoutCanary(input, preflight, namespace, startedAt);
+  const reservationProblem = await reserveDeployments(input, input.spec.group ?? []);
+  if (reservationProblem !== null) {
+    await releaseLock(input, 'delete');
+    return toJobResult(buildRejectedRunOutcome('lock-held', reservationProblem, subject));
+  }
   return startAndReconcileRollout(input, preflight, lock.token, recovery.warning);
 };
 
 const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<RecoveryResult> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const subject = buildReleaseSubject(input, namespace);
-  const recovery = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subject);
+  const recovery = await recoverOpenRollouts({ ...input, commandId: input.rolloutId }, subject);
   if (recovery.kind === 'ended') return recovery;
 
-  const previousRelease = await readStableLastRelease(input, namespace);
-  const skipOutcome =
-    rejectIfNewerRunExists(input, previousRelease, subject) ?? skipRepeatedRollback(input, previousRelease, subject);
-  if (skipOutcome !== null) return { kind: 'ended', result: toJobResult(skipOutcome) };
+  let { warning } = recovery;
+  for (const deployment of listNamedDeployments(input.spec)) {
+    const previousRelease = await readStableLastRelease(input, namespace, deployment);
+    const skipOutcome =
+      rejectIfNewerRunExists(input, previousRelease, subject) ?? skipRepeatedRollback(input, previousRelease, subject);
+    if (skipOutcome !== null) return { kind: 'ended', result: toJobResult(skipOutcome) };
+    warning ??= buildOlderRunWarning(input, previousRelease);
+  }
 
   if (input.spec.command === 'run') {
     const result = await recoverFirstRelease(input, buildWorkloadRequest({ ...input, namespace }), subject);
     if (result !== null) return { kind: 'ended', result };
   }
-  return { kind: 'free', warning: recovery.warning ?? buildOlderRunWarning(input, previousRelease) };
+  return { kind: 'free', warning };
 };
 
 /** Runs the pre-flight checks of the Deployment, and of the workflows and Jobs in `checks`. */
@@ -202,23 +216,27 @@ const runDeploymentPreflight = async (input: ReleaseInput, namespace: string): P
 
 const buildPlanOutcome = async (
   input: ReleaseInput,
-  preflight: ReadyPreflight | PreparedFirstRelease | DirectReleasePlan,
+  preflight: CanaryPlans | PreparedFirstRelease | DirectReleasePlan,
   namespace: string,
 ): Promise<RunOutcome> => {
   if (preflight.kind === 'direct') return buildPlanOutcomeWithoutCanary(input, preflight, namespace);
   if (preflight.kind === 'first')
     return buildFirstReleasePlan(preflight, buildReleaseSubject(input, namespace), input.rolloutId);
   const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
-  const details = await buildPlanDetails(preflight, { ...input, now: input.clock.now(), signal: input.cancelled });
-  return { kind: 'planned', reason, details };
+  const members = await mapInBatches(preflight.members, (member) => {
+    const memberInput = selectMemberInput(input, member.plan.target.deployment);
+    return buildPlanDetails(member, { ...memberInput, now: input.clock.now(), signal: input.cancelled });
+  });
+  return { kind: 'planned', reason, details: combinePlanDetails(members) };
 };
 
 const readStableLastRelease = async (
   { cluster, workload, spec, run }: ReleaseInput,
   namespace: string,
+  deployment: string,
 ): Promise<LastRelease> => {
   if (spec.command === 'plan' || run.order === undefined) return {};
-  return readLastRelease(cluster, workload.getStableRef(namespace, spec.deployment));
+  return readLastRelease(cluster, workload.getStableRef(namespace, deployment));
 };
 
 /** True if another run has opened a rollout since this run checked for one. */
@@ -275,21 +293,35 @@ const acquireReleaseLock = async (
 
 const startAndReconcileRollout = async (
   input: ReleaseInput,
-  preflightResult: ReadyPreflight,
+  preflight: CanaryPlans,
   token: string,
   warning: Finding | null,
 ): Promise<JobResult> => {
   const now = input.clock.now();
-  const initialRollout = createInitialRollout(preflightResult.plan, now);
-  const allFindings = warning === null ? preflightResult.findings : [warning, ...preflightResult.findings];
-  const findings = withoutAllowedWarnings(allFindings, input.spec.surroundings.allow);
-  const nonErrorFindings = findings.filter(({ severity }) => severity !== 'error');
-  const warnings = nonErrorFindings.filter(({ severity }) => severity === 'warning').map(formatWarningText);
-  const notes = nonErrorFindings.filter(({ severity }) => severity === 'note').map(formatNoteLine);
-  for (const text of notes) input.log({ at: now, group: 'Prepare', level: 'info', text });
-  for (const text of warnings) input.log({ at: now, group: 'Prepare', level: 'warning', text });
-  const context = createReconcileContext(input, input.store, preflightResult.plan, preflightResult.router, token);
-  return runRolloutToEnd(input, context, { ...initialRollout, warnings, findings: toSavedFindings(nonErrorFindings) });
+  const checked = preflight.members.map(({ plan, findings }) => {
+    const allFindings = withoutAllowedWarnings(
+      warning === null ? findings : [warning, ...findings],
+      input.spec.surroundings.allow,
+    );
+    return { plan, name: plan.target.deployment, messages: allFindings.filter(({ severity }) => severity !== 'error') };
+  });
+  const listWarnings = (findings: readonly Finding[]): readonly string[] =>
+    findings.filter(({ severity }) => severity === 'warning').map(formatWarningText);
+  const findings = mergeMemberMessages(checked, prefixFindingWithDeployment);
+  for (const note of findings.filter(({ severity }) => severity === 'note'))
+    input.log({ at: now, group: 'Prepare', level: 'info', text: formatNoteLine(note) });
+  for (const text of listWarnings(findings)) input.log({ at: now, group: 'Prepare', level: 'warning', text });
+
+  const rollout = combineMembers(
+    checked.map(({ plan, messages }) => ({
+      ...createInitialRollout(plan, now),
+      warnings: listWarnings(messages),
+      findings: toSavedFindings(messages),
+    })),
+  );
+  const context = createContextForRollout(input, rollout, token);
+  if (context === null) throw new Error('the plan names a router that does not exist');
+  return runRolloutToEnd(input, context, rollout);
 };
 
 const buildReleaseSubject = ({ spec }: Pick<ReleaseInput, 'spec'>, namespace: string): ReleaseSubject => ({

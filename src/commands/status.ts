@@ -1,6 +1,8 @@
 import type { RolloutEntry } from '../model/outcome.ts';
 import type { OpenRollout } from '../ports/state-store.ts';
+import { loadReleaseState } from '../rollout/reconciler/reservations.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { mapInBatches } from '../util/batches.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { type ControlInput, rejectCommandForApiError } from './control.ts';
 
@@ -14,7 +16,7 @@ export const runStatusCommand = async (input: ControlInput): Promise<JobResult> 
   const targets = await listTargetRollouts(input);
   if (!targets.ok) return targets.problem;
   const entries = await Promise.all(targets.value.map((target) => loadRolloutEntry(input, target)));
-  const rollouts = entries.filter((entry) => entry !== null);
+  const rollouts = entries.filter((entry) => entry !== null).flatMap(listMemberEntries);
   const countText = rollouts.length === 1 ? '1 rollout is' : `${rollouts.length} rollouts are`;
   const text = rollouts.length === 0 ? 'No rollout is in progress' : `${countText} in progress`;
   return toJobResult({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
@@ -27,7 +29,13 @@ export const runStatusCommand = async (input: ControlInput): Promise<JobResult> 
 export const listTargetRollouts = async (input: ControlInput): Promise<Result<readonly OpenRollout[], JobResult>> => {
   const { deployment } = input.spec;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  if (deployment !== null) return ok([{ namespace, deployment }]);
+  if (deployment !== null) {
+    const owners = await mapInBatches(input.spec.group ?? [deployment], async (name) => {
+      const { owner } = await loadReleaseState(input.openStateStore({ namespace, deployment: name }));
+      return owner ?? name;
+    });
+    return ok([...new Set(owners)].map((owner) => ({ namespace, deployment: owner })));
+  }
   const listResult = await input.listOpen(
     namespace === '*' ? null : namespace,
     AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS),
@@ -44,7 +52,14 @@ export const loadRolloutEntry = async (input: ControlInput, target: OpenRollout)
   const entry = { ...target, rollout: null, lock: 'free', runUrl: null, note: null, failed: false } as const;
   if (state.kind === 'failed') return { ...entry, note: state.problem.message, failed: true };
   const { saved, lock } = state;
+  if (saved.kind === 'reserved') return null;
   const entryWithLock = { ...entry, lock: lock === null ? 'free' : 'held', runUrl: lock?.runUrl ?? null } as const;
   if (saved.kind !== 'rollout') return { ...entryWithLock, note: `Its state is unusable: ${saved.why}`, failed: true };
   return { ...entryWithLock, rollout: saved.rollout, runUrl: entryWithLock.runUrl ?? saved.rollout.plan.run.url };
 };
+
+/** Gives each Deployment of a release its own entry. */
+export const listMemberEntries = (entry: RolloutEntry): readonly RolloutEntry[] =>
+  entry.rollout?.members?.map((rollout) => ({ ...entry, deployment: rollout.plan.target.deployment, rollout })) ?? [
+    entry,
+  ];

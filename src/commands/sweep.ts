@@ -1,3 +1,4 @@
+import { listMembers } from '../model/group.ts';
 import type { RolloutEntry } from '../model/outcome.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Rollout, VersionStatus } from '../model/rollout.ts';
@@ -7,10 +8,10 @@ import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
 import { findNeededFailover } from '../rollout/machine/phases/failover.ts';
 import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
 import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
-import { findWorkloadAdapter } from '../rollout/reconciler/context.ts';
+import { createContextForRollout, findWorkloadAdapter } from '../rollout/reconciler/context.ts';
+import { loadReleaseState } from '../rollout/reconciler/reservations.ts';
 import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import {
-  createContextForSavedRollout,
   readVersionStatuses,
   type TakeoverOptions,
   type TakeoverRefusal,
@@ -19,7 +20,7 @@ import {
 import { formatTime } from '../util/format.ts';
 import type { ControlInput } from './control.ts';
 import { ORPHANED_ROLLOUT_REASON } from './recovery.ts';
-import { listTargetRollouts, loadRolloutEntry } from './status.ts';
+import { listMemberEntries, listTargetRollouts, loadRolloutEntry } from './status.ts';
 
 /**
  * Rollouts are swept concurrently because each may watch a Lease for 30s. The limit avoids reconciling a whole large
@@ -45,10 +46,15 @@ export const runSweepCommand = async (input: ControlInput): Promise<JobResult> =
   const drainSweepQueue = async (): Promise<void> => {
     for (let target = queue.shift(); target !== undefined; target = queue.shift()) {
       const entry = await recoverRolloutIfOrphaned(input, target);
-      if (entry !== null) entries.push(entry);
+      if (entry !== null) entries.push(...listMemberEntries(entry));
     }
   };
   await Promise.all(Array.from({ length: MAX_CONCURRENT_SWEEPS }, drainSweepQueue));
+  // A reservation is stale only once its release has been swept.
+  for (const target of targets.value.filter(({ isReservation }) => isReservation)) {
+    const { owner, state } = await loadReleaseState(input.openStateStore(target));
+    if (owner === null && state.kind === 'none') await removeLockIfStale(input, target);
+  }
   const reason = summarizeSweep(entries);
   return toJobResult({ kind: 'accepted', reason, rollouts: entries, failed: reason.code === 'sweep-failed' });
 };
@@ -83,7 +89,7 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
     chooseAction = (saved) => (saved.finishedAt === finishedAt ? haltedAction : chooseSweepAction(saved));
   }
 
-  const takeover = await takeOverRollout(deps, chooseAction, createContextForSavedRollout);
+  const takeover = await takeOverRollout(deps, chooseAction, createContextForRollout);
   if (takeover.kind === 'none') return null;
   if (takeover.kind === 'held')
     return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
@@ -105,11 +111,7 @@ const removeLockIfStale = async (
   { namespace, deployment }: OpenRollout,
 ): Promise<RolloutEntry> => {
   const deps = { ...input, store: input.openStateStore({ namespace, deployment }) };
-  const takeover = await takeOverRollout(
-    deps,
-    () => ({ declined: 'A run has just started' }),
-    createContextForSavedRollout,
-  );
+  const takeover = await takeOverRollout(deps, () => ({ declined: 'A run has just started' }), createContextForRollout);
   const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;
   if (takeover.kind === 'held')
     return { ...entry, lock: 'held', runUrl: takeover.runUrl, note: 'A run has just started' };
@@ -177,11 +179,17 @@ const findHaltedRolloutAction = async (
     return { why: null };
   const workload = findWorkloadAdapter(input, haltedRollout.plan);
   if (workload === null || !canUndoPromotion(haltedRollout)) return null;
-  const arms = await readVersionStatuses({ ...input, workload }, haltedRollout);
-  if (arms === null) return null;
-  if (isStableRunningHotfix(haltedRollout, arms.stable)) return { why: HOTFIX_REASON };
-  const stage = findNeededFailover(haltedRollout, arms);
-  return stage === null ? null : { why: null, checks: true, failover: { stage, arms } };
+  const members = listMembers(haltedRollout);
+  for (const member of members) {
+    const arms = await readVersionStatuses({ ...input, workload }, member);
+    if (arms === null) continue;
+    // A hotfix of one Deployment does not show whether the others should go back, so a person decides that.
+    if (members.length === 1 && isStableRunningHotfix(member, arms.stable)) return { why: HOTFIX_REASON };
+    const stage = findNeededFailover(member, arms);
+    const { deployment } = member.plan.target;
+    if (stage !== null) return { why: null, checks: true, failover: { deployment, stage, arms } };
+  }
+  return null;
 };
 
 const chooseSweepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {

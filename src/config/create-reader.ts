@@ -45,6 +45,8 @@ export interface RawConfigText {
   readonly hasExternalController?: boolean;
   /** Set when validating the config file for another environment or service, whose job may set more inputs. */
   readonly isPartial?: true;
+  /** Set for one Deployment in a release of several, which needs no entry in `services`. */
+  readonly isGroupMember?: true;
 }
 
 /** The errors and warnings that have been reported so far, in order. */
@@ -58,7 +60,7 @@ export interface CollectedFindings {
  * The reader adds its own errors and warnings to the same lists.
  */
 export const createConfigReader = (text: RawConfigText, { issues, warnings }: CollectedFindings): ConfigReader => {
-  const file = text.file === null ? null : parseConfigFile(text.file, text.inputs);
+  const file = text.file === null ? null : parseConfigFile(text.file, text.inputs, text.isGroupMember);
   const fileIssue = text.fileIssue ?? null;
   if (fileIssue !== null) issues.push(fileIssue);
   if (file !== null) issues.push(...file.issues);

@@ -59,7 +59,11 @@ const CREDENTIAL_KEY = /token|password|passwd|secret|credential|authorization|be
  * Parses the config file, and applies the overrides for the environment and service that the inputs select. Keys that
  * the file may not set are reported as errors.
  */
-export const parseConfigFile = (file: ConfigFile, inputs: InputTexts = {}): ConfigFileResult => {
+export const parseConfigFile = (
+  file: ConfigFile,
+  inputs: InputTexts = {},
+  isServiceOptional = false,
+): ConfigFileResult => {
   const { tree, issues } = file.parsed ?? parseYaml(file.path, file.text, '');
   const start: SourcePosition = { file: file.path, line: 1, column: 1, path: '' };
   const emptyMap: MapTree = { kind: 'map', entries: [], place: start };
@@ -73,7 +77,7 @@ export const parseConfigFile = (file: ConfigFile, inputs: InputTexts = {}): Conf
   const fileTypeProblem = findWrongFileTypeProblem(tree);
   if (fileTypeProblem !== null)
     return { tree: null, issues: [...issues, createConfigFinding('invalid-config-file', tree.place, fileTypeProblem)] };
-  const result = mergeConfigLayers(tree, file.text, inputs);
+  const result = mergeConfigLayers(tree, file.text, inputs, isServiceOptional);
   return { ...result, issues: [...issues, ...result.issues] };
 };
 
@@ -93,7 +97,12 @@ const isRunOrPlanCommand = (inputs: InputTexts): boolean =>
  * Merges the layers of the config file. Each overrides the one before: the top level, its environment, the service, and
  * the service's environment.
  */
-const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): ConfigFileResult => {
+const mergeConfigLayers = (
+  tree: MapTree,
+  text: string,
+  inputs: InputTexts,
+  isServiceOptional: boolean,
+): ConfigFileResult => {
   const topLevel = tree.entries.filter(({ key }) => key !== ENVIRONMENTS_KEY && key !== SERVICES_KEY);
 
   const environmentName = getRequestedEnvironment(inputs);
@@ -106,7 +115,9 @@ const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): Con
     environments.all.map(({ name }) => name),
   );
   const deployment = getRequestedDeployment(inputs, entries);
-  const selectionIssues = checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs));
+  const selectionIssues = isServiceOptional
+    ? []
+    : checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs));
   const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
   const serviceLayer = service?.entries ?? [];
   const serviceEnvironmentLayer =

@@ -7,6 +7,7 @@ import { buildControlSpec } from './control-spec.ts';
 import { type CollectedFindings, createConfigReader, listSetInputNames, type RawConfigText } from './create-reader.ts';
 import type { ConfigFile } from './file.ts';
 import { checkOtherEnvironments } from './fleet/other-environments.ts';
+import { listDeploymentEntries, parseGroupConfig } from './group.ts';
 import { type CommandChoice, isControlCommand } from './inputs/commands.ts';
 import { getInputDefinition, type InputChoice } from './inputs/inputs.ts';
 import { type ParsedInputs, readAllInputs } from './parsed-inputs.ts';
@@ -14,18 +15,9 @@ import { type ConfigReader, readBooleanInput, readOptionalChoiceInput } from './
 import type { AdapterCatalog } from './release/routes.ts';
 import { buildSkipAnalysisStep, withoutAnalysisInputs } from './release/skip-analysis.ts';
 import { buildReleaseSpec } from './release-spec.ts';
+import type { ConfigResult } from './result.ts';
 import { redactConfigFindings } from './secrets/without-credentials.ts';
-import { readRunSettings, type Settings } from './settings.ts';
-
-/**
- * The result of parsing the configuration. Settings are always included, with defaults for invalid values, because they
- * are needed to report a rejection too.
- */
-export type ConfigResult = (
-  | { readonly kind: 'release'; readonly spec: Spec }
-  | { readonly kind: 'control'; readonly control: ControlSpec }
-  | { readonly kind: 'invalid'; readonly issues: readonly ConfigFinding[] }
-) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
+import { readRunSettings } from './settings.ts';
 
 /**
  * Parses the inputs and config file into a spec, or returns every error, sorted by file, line and column. For `status`,
@@ -33,13 +25,21 @@ export type ConfigResult = (
  */
 export const parseConfigToSpec = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const selectedResult = parseConfigForCurrentJob(text, catalog);
-  const completeResult = withOtherEnvironmentIssues(selectedResult, text, catalog);
+  const completeResult = text.isGroupMember
+    ? selectedResult
+    : withOtherEnvironmentIssues(selectedResult, text, catalog);
   const result = redactConfigFindings(completeResult, text);
   return { ...result, warnings: withoutAllowedWarnings(result.warnings, result.allow) };
 };
 
 /** Parses the configuration of the environment and service that this job selects. */
 const parseConfigForCurrentJob = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
+  const entries = listDeploymentEntries(text);
+  if (entries.length < 2) return parseConfigForOneDeployment(text, catalog);
+  return parseGroupConfig(text, entries, (memberText) => parseConfigForOneDeployment(memberText, catalog));
+};
+
+const parseConfigForOneDeployment = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const findings: CollectedFindings = { issues: [], warnings: [] };
   const reader = createConfigReader(text, findings);
   if (text.shadowedFile !== undefined)

@@ -1,3 +1,4 @@
+import { getStateOwner } from '../model/group.ts';
 import type { OtherClusterReport } from '../report/other-cluster.ts';
 import { findReportedRollout, type ReportSubject, resolveReportClusterName } from '../report/subject.ts';
 import type { RunContext } from './context.ts';
@@ -41,8 +42,8 @@ export const resolveReportTarget = (reportSubject: ReportSubject, inputTarget: R
 
 const resolveTargetDeployment = (reportSubject: ReportSubject, inputTarget: ReportTarget): ReportTarget => {
   const rollout = findReportedRollout(reportSubject);
-  if (rollout !== null) return rollout.plan.target;
-  if (reportSubject.kind === 'planned') return reportSubject.details.plan.target;
+  const target = reportSubject.kind === 'planned' ? reportSubject.details.plan.target : rollout?.plan.target;
+  if (target !== undefined) return { namespace: target.namespace, deployment: getStateOwner(target) };
   const subject = 'subject' in reportSubject ? reportSubject.subject : null;
   return {
     namespace: subject?.namespace ?? inputTarget.namespace,

@@ -12,6 +12,7 @@ import {
   objectNameSchema,
   textSchema,
 } from './schema.ts';
+import { portChangeSchema } from './service-ports.ts';
 
 /**
  * The `helm`, `apply` and related inputs as the user wrote them. They are parsed later, once the files and the cluster
@@ -47,6 +48,8 @@ export interface ApplicationSpec {
 }
 
 export const MAX_APPLICATION_CHANGES = 2_000;
+/** The most Deployments that one step releases. Their rollouts must fit in one ConfigMap. */
+export const MAX_GROUP_SIZE = 30;
 
 /**
  * A reference to an object that a release creates, changes or deletes. A cluster-scoped object has the namespace ''.
@@ -82,6 +85,8 @@ const configCopySchema = z.object({
   name: objectNameSchema,
   /** The name of the ConfigMap's or Secret's copy, which the canary's pods read. */
   copy: objectNameSchema,
+  /** True if the original is a Helm hook, which `helm upgrade` does not write. */
+  isHook: flagSchema,
 });
 /**
  * A copy of a ConfigMap or Secret. The canary's pods read the object called `copy` instead of the one called `name`.
@@ -101,7 +106,7 @@ const migrationSchema = z.object({
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
   /**
-   * The ID by which a migration that has already run is recognised, written to an annotation on its object. For a Helm
+   * The ID by which a migration that has already run is recognised, written to an annotation on its object. For a
    * hook, it is the rollout ID and `when`. For any other Job, it is the release's digest. A later rollout with the same
    * digest runs that Job again only if it failed or no longer exists.
    */
@@ -123,9 +128,17 @@ const migrationSchema = z.object({
 });
 /**
  * A Job that the user lists as a migration, or a Helm hook of any kind that the action runs itself. With `apply`, a Job
- * with Helm's `pre-upgrade` or Argo CD's `PreSync` annotation is also a migration.
+ * with a hook annotation of Helm or Argo CD is also a migration.
  */
 export type PlannedMigration = Infer<typeof migrationSchema>;
+
+/** A Deployment, with the digest of the pod template to which a statement about it applies. */
+const deploymentVersionSchema = z.object({ name: textSchema, template: textSchema });
+export type DeploymentVersion = Infer<typeof deploymentVersionSchema>;
+
+/** A moving tag such as `latest`, with the digest that pods ran under it. */
+const imagePinSchema = z.object({ image: textSchema, digest: z.string().regex(/^[a-z0-9]+:[0-9a-f]+$/) });
+export type ImagePin = Infer<typeof imagePinSchema>;
 
 export const applicationSchema = z.object({
   /**
@@ -151,11 +164,33 @@ export const applicationSchema = z.object({
    */
   copies: z.array(configCopySchema).max(200),
   migrations: z.array(migrationSchema).max(200),
+  /** The ConfigMaps and Secrets that `prune` leaves until the next release, because a rollback needs them. */
+  keptConfig: z.array(configCopySchema.omit({ copy: true })).exactOptional(),
   /**
    * True if only stable's ConfigMaps or Secrets change. Stable is then restarted through an annotation on its pod
    * template.
    */
   restartsStable: flagSchema,
+  /** All Deployments that `deployment` names, if it names several. Each gets the release record. */
+  group: z.array(objectNameSchema).max(MAX_GROUP_SIZE).exactOptional(),
+  /** True if another Deployment's rollout runs the release's tasks. This plan then lists no changes or migrations. */
+  followsLead: flagSchema,
+  /** The Deployment that owns the key which encrypts the previous versions of objects. If unset, stable does. */
+  keyOwner: objectNameSchema.exactOptional(),
+  /** The other Deployments that get a new version without a canary. */
+  untested: z.array(deploymentVersionSchema).exactOptional(),
+  /** The other Deployments that read a changed ConfigMap or Secret, and are not restarted. */
+  staleReaders: z.array(deploymentVersionSchema).exactOptional(),
+  /** The existing objects, such as a Role, that get the release's additions before the canary starts. */
+  extensions: z.array(applicationRefSchema).max(MAX_APPLICATION_CHANGES).exactOptional(),
+  /** The Services of the canaries' Deployments whose ports change. */
+  portChanges: z.array(portChangeSchema).exactOptional(),
+  /** The workloads whose size an autoscaler sets, and which the files' `replicas` must not shrink. */
+  autoscaled: z.array(applicationRefSchema).exactOptional(),
+  /** The builds that the previous version runs under moving tags. A rollback needs them. */
+  previousBuilds: z.array(imagePinSchema).exactOptional(),
+  /** In a rollback, the builds that are released in place of moving tags. */
+  pins: z.array(imagePinSchema).exactOptional(),
   /** True if this release creates stable, or retries a first release that did not complete. */
   isFirst: flagSchema,
   /** The Helm release. Unset if the application is not released with `helm`. */
@@ -166,8 +201,8 @@ export const applicationSchema = z.object({
       revision: countSchema,
       rollbackTo: countSchema.exactOptional(),
       /**
-       * True if the Helm chart contains the route or the autoscaler. The rollout then restores both before Helm runs,
-       * because Helm would overwrite the canary weights or fail on them.
+       * True if Helm runs last, because the chart contains the route or the autoscaler, or removes stable's Service or
+       * one of its ports.
        */
       ownsRoute: flagSchema,
       /** True if Helm uses server-side apply for this release. */
@@ -184,6 +219,8 @@ export const applicationSchema = z.object({
        * itself. Unset for a first install.
        */
       guardsHooks: flagSchema,
+      /** The chart's hook Jobs, whether Helm or the action runs them. */
+      hookJobs: z.array(z.object({ name: textSchema, when: migrationSchema.shape.when })).exactOptional(),
       /**
        * Helm's `--timeout`. If a workflow job is killed while Helm runs, the next job uses this value to decide how
        * long to wait for that Helm process.
@@ -217,9 +254,9 @@ export const NO_APPLICATION_PROGRESS: ApplicationProgress = { started: {}, done:
 
 /**
  * The phases of a release with the `helm`, `apply` or `followers` input. `promote` and `revert` run before stable's pod
- * template is written.
+ * template is written. `upgrade` exists only if Helm runs last.
  */
-export type ApplicationStep = 'prepare' | 'promote' | 'revert' | 'finish' | 'clean-up';
+export type ApplicationStep = 'prepare' | 'promote' | 'upgrade' | 'revert' | 'finish' | 'clean-up';
 
 /**
  * The first rendering of each object in which a Helm chart generates values, such as random passwords. These are stored
@@ -237,7 +274,17 @@ export const generatedDocumentsSchema = z.array(
 export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
 
 export const releaseRecordSchema = z.object({
-  ...applicationSchema.pick({ via: true, digest: true, isFirst: true }).shape,
+  ...applicationSchema.pick({
+    via: true,
+    digest: true,
+    isFirst: true,
+    keptConfig: true,
+    group: true,
+    keyOwner: true,
+    untested: true,
+    staleReaders: true,
+    previousBuilds: true,
+  }).shape,
   /** The digest of stable's pod template. Unset while stable is still being created. */
   template: textSchema.exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),
@@ -249,20 +296,52 @@ export const releaseRecordSchema = z.object({
 });
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
 
+const listJobsRunByHelm = (
+  { helm, migrations }: PlannedApplication,
+  when: PlannedMigration['when'],
+): readonly string[] => {
+  if (migrations.some(({ isHook }) => isHook)) return [];
+  return (helm?.hookJobs ?? []).filter((job) => job.when === when).map(({ name }) => name);
+};
+
+/** Lists the names of the hook Jobs and ordinary Jobs that start only when the release is promoted. */
+export const listJobsAfterPromotion = (plan: PlannedApplication): readonly string[] => [
+  ...[...plan.changes.filter(({ action }) => action === 'create'), ...plan.migrations]
+    .filter(({ ref, when }) => ref.kind === 'Job' && when === 'after')
+    .map(({ ref }) => ref.name),
+  ...listJobsRunByHelm(plan, 'after'),
+];
+
+const MAX_LISTED_CHANGES = 50;
+
 /**
  * Describes the objects that a release changes and the migrations that it runs, with one line for each phase of the
  * rollout.
  */
-export const describeApplicationChanges = ({ changes, migrations, copies }: PlannedApplication): readonly string[] => {
-  const describeChanges = (phases: readonly ApplicationChange['when'][]): readonly string[] =>
-    changes
-      .filter((change) => phases.includes(change.when))
+export const describeApplicationChanges = (plan: PlannedApplication): readonly string[] => {
+  const { changes, migrations, copies, extensions = [] } = plan;
+  const describeChanges = (phases: readonly ApplicationChange['when'][]): readonly string[] => {
+    const phaseChanges = changes.filter((change) => phases.includes(change.when));
+    const texts = phaseChanges
+      .filter(({ ref }, index) => index < MAX_LISTED_CHANGES || ref.kind === 'Job')
       .map(({ ref, action }) => `${action} ${ref.kind} ${ref.name}`);
-  const describeMigrations = (when: PlannedMigration['when']): readonly string[] =>
-    migrations.filter((migration) => migration.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`);
+    const unlistedCount = phaseChanges.length - texts.length;
+    return unlistedCount === 0 ? texts : [...texts, `change ${unlistedCount} more`];
+  };
+  const describeMigrations = (when: PlannedMigration['when']): readonly string[] => [
+    ...migrations.filter((migration) => migration.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`),
+    ...listJobsRunByHelm(plan, when).map((name) => `run Job ${name}`),
+  ];
   const isTested = changes.some(({ when }) => when === 'canary');
   const groups = [
-    [isTested ? 'Before the canary' : 'First', [...describeChanges(['before']), ...describeMigrations('before')]],
+    [
+      isTested ? 'Before the canary' : 'First',
+      [
+        ...describeChanges(['before']),
+        ...extensions.map(({ kind, name }) => `add to ${kind} ${name}`),
+        ...describeMigrations('before'),
+      ],
+    ],
     [
       `Tested by the canary${copies.length > 0 ? ', with its own copy of the config' : ''}`,
       describeChanges(['canary']),
@@ -272,7 +351,5 @@ export const describeApplicationChanges = ({ changes, migrations, copies }: Plan
       [...describeChanges(['after', 'last']), ...describeMigrations('after')],
     ],
   ] as const;
-  const formatList = (items: readonly string[]): string =>
-    `${items.slice(0, 50).join(', ')}${items.length > 50 ? `, and ${items.length - 50} more` : ''}`;
-  return groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${formatList(items)}`);
+  return groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${items.join(', ')}`);
 };

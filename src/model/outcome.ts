@@ -111,6 +111,8 @@ export interface ReleaseSubject {
 
 /** The content of the report for `command: plan`. */
 export interface PlanDetails {
+  /** In a release of several Deployments, the plan of each one that changes. */
+  readonly members?: readonly PlanDetails[];
   readonly plan: Plan;
   readonly findings: readonly Finding[];
   /** The shortest time that a successful rollout takes. */

@@ -11,7 +11,7 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import type { Json } from '../util/units.ts';
-import { applicationSchema } from './application.ts';
+import { applicationSchema, MAX_GROUP_SIZE } from './application.ts';
 import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
 import { cohortSchema, SHELL_SAFE_ADDRESS_PATTERN } from './cohort-text.ts';
 import type { PlannedController } from './external.ts';
@@ -186,6 +186,8 @@ const targetFieldsSchema = z.object({
   namespace: objectNameSchema,
   /** The name of stable's workload. */
   deployment: objectNameSchema,
+  /** All Deployments that are released together, including unchanged ones. Unset if only one was named. */
+  group: z.array(objectNameSchema).min(2).max(MAX_GROUP_SIZE).exactOptional(),
   /** The name of the canary's workload. For Knative, it is the predicted name of the new revision. */
   canaryDeployment: objectNameSchema,
   /** The name of stable's Service. It is null for a workload without one, such as a queue worker, and for Knative. */

@@ -96,6 +96,8 @@ export const reasonSchema = z.object({
    * if the user's own deploy step updates stable.
    */
   isRevert: flagSchema,
+  /** Set if the cause is another Deployment of the same release. */
+  deployment: textSchema.exactOptional(),
 });
 /** A reason code, together with the sentence that is shown to the user. */
 export type Reason = Infer<typeof reasonSchema>;

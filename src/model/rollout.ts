@@ -80,9 +80,6 @@ const STAGE_NAMES = [
   'all-traffic',
   'full-load',
   'commit',
-  'yield-traffic',
-  'yield-route',
-  'yield-autoscaler',
   'read-stable',
   'await-stable',
   'update-stable',
@@ -92,6 +89,9 @@ const STAGE_NAMES = [
   'revert-stable',
   'return-some',
   'return-all',
+  'hand-over-route',
+  'hand-over-autoscaler',
+  'helm-upgrade',
   'keep-canary',
   'keep-capacity',
   // Stages of the `rolling-back` phase.
@@ -136,8 +136,13 @@ export type TerminalPhase = Exclude<Phase, OpenPhase>;
 /** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
 export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
+/** In these stages, earlier versions returned traffic to stable before Helm had updated it. */
+const removedStageSchema = z
+  .enum(['yield-traffic', 'yield-route', 'yield-autoscaler'])
+  .transform((): StageName => 'update-stable');
+
 const stageSchema = z.object({
-  name: z.enum(STAGE_NAMES),
+  name: z.enum(STAGE_NAMES).or(removedStageSchema),
   /** When the stage began. */
   since: instantSchema,
   /** Whether this stage's write has succeeded yet, and when. */
@@ -176,6 +181,8 @@ const stageSchema = z.object({
    * interval is over. In a stage that runs tasks such as a Helm upgrade, it is when those tasks last reported a result.
    */
   countedUntil: instantSchema,
+  /** When this rollout last waited for the other Deployments of its release. The stage's timeout restarts then. */
+  waitedForGroupAt: instantSchema.exactOptional(),
 });
 export type Stage = Infer<typeof stageSchema>;
 
@@ -499,6 +506,11 @@ export const rolloutSchema = z.object({
 export interface Rollout extends Infer<typeof rolloutSchema> {
   /** The latest status from Flagger or Argo Rollouts, if one of them runs the release. This field is not saved. */
   readonly followed?: FollowedReleaseState;
+  /**
+   * In a release of several Deployments, the rollout of each one that changes. The other fields then repeat the member
+   * that decides the status. Only the members are saved.
+   */
+  readonly members?: readonly Rollout[];
 }
 
 export type UnanalysedPeriod = Rollout['unwatched'][number];
@@ -546,6 +558,8 @@ export type RolloutEvent = { readonly now: Ms } & (
   | { readonly kind: 'cancel-requested'; readonly wayBackSent: boolean }
   /** The number of ready canary pods has just dropped. */
   | { readonly kind: 'pods-lost' }
+  /** Another Deployment of the same release had an event. */
+  | { readonly kind: 'group-changed' }
   | { readonly kind: 'lock-lost'; readonly how: string }
 );
 

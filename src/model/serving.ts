@@ -6,22 +6,20 @@ import type { Rollout, VersionStatus } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
 
 /**
- * True if the Helm chart contains the route or the autoscaler.
+ * True if Helm runs only once stable has the new version and all traffic.
  *
- * A Helm upgrade writes all its objects at once, and would overwrite the canary's weights or fail because of them.
- * Before the upgrade, the rollout therefore returns traffic to stable, and restores the route and the autoscaler.
- * Stable then does an ordinary rolling update, and the canary stays as a fallback.
+ * A Helm upgrade writes all its objects at once. If the chart has the route or the autoscaler, Helm would overwrite the
+ * canary's weights and stable's minimum size. The rollout then updates stable and its config itself, as with `apply`.
  */
-export const isRouteOwnedByHelm = ({ target, yieldsToHelm }: Plan): boolean =>
+export const doesHelmRunLast = ({ target, yieldsToHelm }: Plan): boolean =>
   yieldsToHelm === true || target.application?.helm?.ownsRoute === true;
 
 /** Why requests are routed to stable during its own update. */
-export type StableTrafficCause = 'replicas' | 'last-step' | 'helm';
+export type StableTrafficCause = 'replicas' | 'last-step';
 
 /** Returns why stable has traffic during its update, or null if the canary has all routed traffic then. */
 export const findWhyStableServesDuringUpdate = (plan: Plan): StableTrafficCause | null => {
   if (!plan.abilities.allTraffic) return 'replicas';
-  if (isRouteOwnedByHelm(plan)) return 'helm';
   return plan.promoteAt === 'last-step' ? 'last-step' : null;
 };
 

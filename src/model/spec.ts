@@ -48,7 +48,11 @@ export interface Spec extends FollowedSpec {
    * Deployment.
    */
   readonly chart?: PlannedChart;
+  /** The Services whose target ports the release changes together with the pods. Set once its files have been read. */
+  readonly retargetedServices?: readonly string[];
   readonly deployment: string;
+  /** All Deployments that the `deployment` input names, if it names several. Each has a spec of its own. */
+  readonly group?: readonly string[];
   /** The name of the workload adapter to use. If unset, the workload is a Deployment. */
   readonly workload?: string;
   /** An existing Deployment to use as the canary. If null, the action creates one. */
@@ -258,6 +262,8 @@ export type WatchdogSpec = Infer<typeof watchdogSchema>;
 
 /** The configuration of a command that acts on rollouts in progress, such as `abort` or `sweep`. */
 export interface ControlSpec extends FollowedControlSpec {
+  /** All Deployments that the `deployment` input names, if it names several. `deployment` is the first. */
+  readonly group?: readonly string[];
   /**
    * The `helm`, `apply` and related inputs. They are needed if this command has to finish a release that was started
    * with them.

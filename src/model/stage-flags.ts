@@ -45,7 +45,7 @@ interface OptionalStageFlags {
    * `Rollout.committedAt` shows whether that has happened.
    */
   readonly isPointOfNoReturn?: true;
-  /** True if the stage restores the traffic, the route or the autoscaler, because Helm is about to overwrite it. */
+  /** True if the stage gives the route and the autoscaler back to Helm, or runs Helm after that. */
   readonly isHelmHandover?: true;
   /**
    * True if, in a Helm release, the stage runs or prepares the upgrade. A cancellation then does not interrupt it.
@@ -114,6 +114,8 @@ interface OptionalStageFlags {
    * Such a stage waits for stable, which can take minutes.
    */
   readonly mayFailOver?: true;
+  /** True if, in a release of several Deployments, the other members wait for the lead's write before their own. */
+  readonly followsLead?: true;
   /** True if the canary starts to drain when the stage ends. */
   readonly precedesDrain?: true;
 
@@ -210,7 +212,7 @@ type BooleanStageFlag = {
 const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
   // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
   claim: { metrics: 'off', needsReadyCanary: false, readsPods: false, precedesAutoscalerPin: true, isRoutine: true },
-  'prepare-application': { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  'prepare-application': { precedesAutoscalerPin: true, metrics: 'off', needsReadyCanary: false, readsPods: false },
   'hold-autoscaler': { metrics: 'off', needsReadyCanary: false, readsPods: false, precedesAutoscalerPin: true },
   'canary-service': { metrics: 'off', needsReadyCanary: false, readsPods: false, isRoutine: true },
   companions: { metrics: 'off', needsReadyCanary: false, readsPods: false },
@@ -340,28 +342,6 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     logsMetricsInHeartbeat: true,
   },
   commit: { metrics: 'off', needsReadyCanary: false, readsPods: false, isPointOfNoReturn: true },
-  'yield-traffic': {
-    metrics: 'off',
-    needsReadyCanary: false,
-    readsPods: false,
-    isHelmHandover: true,
-    isPartOfHelmUpgrade: true,
-    resetsStepCounts: true,
-  },
-  'yield-route': {
-    metrics: 'off',
-    needsReadyCanary: false,
-    readsPods: false,
-    isHelmHandover: true,
-    isPartOfHelmUpgrade: true,
-  },
-  'yield-autoscaler': {
-    metrics: 'off',
-    needsReadyCanary: false,
-    readsPods: false,
-    isHelmHandover: true,
-    isPartOfHelmUpgrade: true,
-  },
   'read-stable': {
     metrics: 'queried',
     needsReadyCanary: false,
@@ -379,6 +359,7 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     mayFailOver: true,
   },
   'update-stable': {
+    followsLead: true,
     metrics: 'off',
     needsReadyCanary: false,
     readsPods: false,
@@ -410,6 +391,7 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     isReportedAsStableUpdate: true,
   },
   'revert-stable': {
+    followsLead: true,
     metrics: 'off',
     needsReadyCanary: false,
     readsPods: true,
@@ -439,6 +421,29 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
     awaitsScrape: true,
     pollsQuicklyAtStart: true,
     logsMetricsInHeartbeat: true,
+  },
+  'hand-over-route': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isPartOfHelmUpgrade: true,
+    isHelmHandover: true,
+  },
+  'hand-over-autoscaler': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isPartOfHelmUpgrade: true,
+    isHelmHandover: true,
+    awaitsAutoscalerResize: true,
+  },
+  'helm-upgrade': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isPartOfHelmUpgrade: true,
+    isHelmHandover: true,
+    followsLead: true,
   },
   'keep-canary': {
     metrics: 'off',

@@ -1,4 +1,5 @@
 import type { ApplicationStep } from '../model/application.ts';
+import type { Plan } from '../model/plan.ts';
 import type { Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { EnvironmentVariables } from './host.ts';
 
@@ -70,7 +71,12 @@ export interface ApplicationDriver {
   advance(
     rollout: Rollout,
     step: ApplicationStep,
-    options: { readonly isWanted: () => boolean; readonly log: (text: string) => void },
+    options: {
+      readonly isWanted: () => boolean;
+      readonly log: (text: string) => void;
+      /** In a release of several Deployments, the plans of all members. */
+      readonly members?: readonly Plan[] | undefined;
+    },
   ): Promise<WriteOutcome | null>;
   /**
    * Restores the `env` values of a pod template that was loaded from the saved state, which keeps only their hashes.

@@ -34,6 +34,8 @@ export type AcquireLockResult =
 /** A rollout read back from its ConfigMap. The saved state is untrusted until every field has been validated. */
 export type SavedRollout =
   | { readonly kind: 'rollout'; readonly rollout: Rollout }
+  /** The Deployment is part of an open release of several, whose state and lock are those of `owner`. */
+  | { readonly kind: 'reserved'; readonly owner: string }
   | { readonly kind: 'unreadable'; readonly why: string };
 
 export type StateWriteResult =
@@ -53,6 +55,8 @@ export interface OpenRollout {
    * after finishing the rollout.
    */
   readonly lockOnly?: boolean;
+  /** True if the ConfigMap only points to the state of a release of several Deployments. */
+  readonly isReservation?: true;
 }
 
 /**
@@ -96,6 +100,10 @@ export interface StateStore {
   heldUntil(): Ms | null;
   /** Saves the rollout state. This run must hold the lock. */
   save(rollout: Rollout, signal: AbortSignal): Promise<StateWriteResult>;
+  /** Marks this Deployment as part of the release whose lock is that of `owner`. This run must hold both locks. */
+  saveReservation(owner: string, signal: AbortSignal): Promise<StateWriteResult>;
+  /** Opens the store of another Deployment in the same namespace. */
+  openOther(deployment: string): StateStore;
   /**
    * Releases the lock. If `keepState` is false, the state ConfigMap and the Lease are deleted. The deletes carry
    * preconditions, so that they cannot remove another run's objects.

@@ -27,11 +27,8 @@ export type RequestedVersion =
    * dry run has been sent.
    */
   | { readonly kind: 'manifest'; readonly manifest: Manifest; readonly template: Json | null }
-  /**
-   * Stable's previous pod template is released. With `isUrgent`, the canary is not compared with stable, so stable's
-   * pods need not be ready.
-   */
-  | { readonly kind: 'previous'; readonly isUrgent?: true };
+  /** Stable's previous pod template is released. */
+  | { readonly kind: 'previous' };
 
 /** The user's settings for the workload, from which discovery builds a `Target`. */
 export interface WorkloadRequest {
@@ -47,6 +44,10 @@ export interface WorkloadRequest {
   /** The name of stable's Service, or null to auto-detect it. */
   readonly service: string | null;
   readonly version: RequestedVersion;
+  /** Set if the canary is not compared with stable, so that stable's pods need not be ready. */
+  readonly skipsAnalysis?: true;
+  /** The Services whose target ports the release changes together with the pods. */
+  readonly retargetedServices?: readonly string[];
   /**
    * How traffic is split: by a proxy for each request, or by pod count. With `pods`, the named Service is meant to
    * select the pods of both stable and the canary.

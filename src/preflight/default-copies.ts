@@ -1,10 +1,13 @@
 // Chooses the policies to copy for the canary when `copy` does not list them.
 
+import type { Finding } from '../findings/finding.ts';
 import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
 import { createListRef } from '../kube/objects/objects.ts';
 import { COPIED_KINDS, type CopiedKind } from '../model/spec.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { WorkloadRequest } from '../ports/workload.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import { findDeniedPermissions } from './rbac.ts';
 
 /**
@@ -13,18 +16,29 @@ import { findDeniedPermissions } from './rbac.ts';
  */
 const OPT_IN_COPY_KINDS: readonly CopiedKind[] = ['ApisixUpstream'];
 
-/** True if the namespace has objects of this kind, and RBAC allows creating and deleting copies. */
+/**
+ * True if the namespace has objects of this kind, and RBAC allows creating and deleting copies. Returns a problem if
+ * the API server did not answer.
+ */
 const canCopyKindForCanary = async (
   cluster: Cluster,
   kind: CopiedKind,
   namespace: string,
   signal: AbortSignal,
-): Promise<boolean> => {
+): Promise<Result<boolean, Finding>> => {
   const response = await cluster.list(createListRef(COPIED_RESOURCE_KINDS[kind], namespace), signal);
-  if (response.kind !== 'ok' || response.value.length === 0) return false;
+  if (response.kind === 'unreachable' || response.kind === 'throttled')
+    return problem(toApiErrorFinding(response, COPIED_RESOURCE_KINDS[kind].plural, cluster.server));
+  if (response.kind !== 'ok' || response.value.length === 0) return ok(false);
   const rbacResult = await findDeniedPermissions(cluster, listCopyPermissions([kind]), namespace, signal);
-  return rbacResult.ok && rbacResult.value.length === 0;
+  return rbacResult.ok ? ok(rbacResult.value.length === 0) : rbacResult;
 };
+
+export interface RequestWithCopies {
+  readonly request: WorkloadRequest;
+  /** The failed reads that kept a kind from being copied. They matter only if the canary turns out to need a copy. */
+  readonly copyErrors: readonly Finding[];
+}
 
 /**
  * Adds the kinds of policy that are copied for the canary by default. Without a copy, a policy that covers only
@@ -36,16 +50,16 @@ export const withDefaultPolicyCopies = async (
   request: WorkloadRequest,
   allow: readonly string[],
   signal: AbortSignal,
-): Promise<WorkloadRequest> => {
+): Promise<RequestWithCopies> => {
   const kinds = listKindsCopiedByDefault(request);
-  const copyableFlags = await Promise.all(
+  const results = await Promise.all(
     kinds.map((kind) => canCopyKindForCanary(cluster, kind, request.namespace, signal)),
   );
-  return withKindsToCopyForCanary(
-    request,
-    kinds.filter((_, index) => copyableFlags[index]),
-    allow,
-  );
+  const copiedKinds = kinds.filter((_, index) => results[index]?.ok && results[index].value);
+  return {
+    request: withKindsToCopyForCanary(request, copiedKinds, allow),
+    copyErrors: results.flatMap((result) => (result.ok ? [] : [result.problem])),
+  };
 };
 
 export const listKindsCopiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>

@@ -11,7 +11,7 @@ import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import { withInferredService } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
-import { withDefaultPolicyCopies } from './default-copies.ts';
+import { type RequestWithCopies, withDefaultPolicyCopies } from './default-copies.ts';
 import { checkNamespaceExistsIfListsAreEmpty } from './validate-namespace.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 
@@ -21,9 +21,14 @@ import { buildWorkloadRequest } from './workload-request.ts';
  */
 export const discoverObjectsInNamespace = async (
   input: PreflightContext,
-): Promise<Result<{ readonly request: WorkloadRequest; readonly cache: ObjectCache }, Finding>> => {
+): Promise<Result<RequestWithCopies & { readonly cache: ObjectCache }, Finding>> => {
   const { spec, cluster, namespace, signal } = input;
-  const request = await withDefaultPolicyCopies(cluster, buildWorkloadRequest(input), spec.surroundings.allow, signal);
+  const { request, copyErrors } = await withDefaultPolicyCopies(
+    cluster,
+    buildWorkloadRequest(input),
+    spec.surroundings.allow,
+    signal,
+  );
   const discovery = await readNamespaceUntilTransientErrorsClear(input, request);
   if (discovery.kind === 'failed') return problem(toApiErrorFinding(discovery.problem, discovery.what, cluster.server));
   const { cache } = discovery;
@@ -35,7 +40,7 @@ export const discoverObjectsInNamespace = async (
     spec.manifest !== null,
   );
   if (namespaceFinding !== null) return problem(namespaceFinding);
-  return ok({ request: await withInferredService(input, request, cache), cache });
+  return ok({ request: await withInferredService(input, request, cache), cache, copyErrors });
 };
 
 interface DiscoveryInput {

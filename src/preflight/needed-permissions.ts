@@ -18,6 +18,7 @@ import {
   toConditionalPermission,
 } from '../kube/objects/rbac.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
+import { getStateOwner } from '../model/group.ts';
 import type { Target } from '../model/plan.ts';
 import type { CopiedKind, Spec } from '../model/spec.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
@@ -262,7 +263,7 @@ const buildWatchdogRbacYaml = (
   const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${formatServiceAccountYaml(serviceAccount, namespace)}---\n`;
   if (target !== null && chosen !== null)
     return `${serviceAccountManifest}${watchdog.formatRole({ target, watchdog: spec.watchdog })}`;
-  const statePermission = { name: buildStateObjectName(spec.deployment), verbs: ['get'], why: '' };
+  const statePermission = { name: buildStateObjectName(getStateOwner(spec)), verbs: ['get'], why: '' };
   const patchedResources: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
     spec.route?.kind === 'replicas'
       ? [{ group: 'apps', resource: 'deployments' }]

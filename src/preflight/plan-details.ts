@@ -12,6 +12,7 @@ import {
 import { formatRolesPerNamespace } from '../kube/objects/rbac.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { Forecast } from '../model/forecast.ts';
+import { getStateOwner, mergeMemberMessages, prefixFindingWithDeployment } from '../model/group.ts';
 import type { PlanDetails } from '../model/outcome.ts';
 import type { Plan } from '../model/plan.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
@@ -61,6 +62,18 @@ export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDet
     peak: input.workload.computePeakResources(seen, plan),
     foresight: forecast,
   };
+};
+
+/** Combines the plans of several Deployments. Apart from the findings and the duration, the fields are the lead's. */
+export const combinePlanDetails = (members: readonly PlanDetails[]): PlanDetails => {
+  const [lead] = members;
+  if (lead === undefined) throw new Error('a plan needs at least one Deployment');
+  if (lead.plan.target.group === undefined) return lead;
+  const findings = mergeMemberMessages(
+    members.map((member) => ({ name: member.plan.target.deployment, messages: member.findings })),
+    prefixFindingWithDeployment,
+  );
+  return { ...lead, members, findings, durationMs: Math.max(...members.map(({ durationMs }) => durationMs)) };
 };
 
 export interface PlanDetailsInput {
@@ -117,7 +130,7 @@ const mergeObjectChanges = (changes: readonly ObjectChange[]): readonly ObjectCh
 
 const listStateObjectChanges = ({ target }: Plan): readonly ObjectChange[] =>
   ['ConfigMap', 'Lease'].map((kind) => ({
-    object: `${kind} ${target.namespace}/${buildStateObjectName(target.deployment)}`,
+    object: `${kind} ${target.namespace}/${buildStateObjectName(getStateOwner(target))}`,
     action: 'create',
     fields: [kind === 'Lease' ? 'spec' : 'data.state'],
   }));

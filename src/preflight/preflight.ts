@@ -77,7 +77,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   if (hasErrors(rbacFindings)) return reject(rbacFindings);
   const discovery = await discoverObjectsInNamespace(initialInput);
   if (!discovery.ok) return reject([discovery.problem]);
-  const discoveryCache = discovery.value.cache;
+  const { cache: discoveryCache, copyErrors } = discovery.value;
 
   // 2. Compare the requested version with stable. A first release and an unchanged version need no rollout.
   const manifest = await resolvePodTemplateByDryRun(initialInput, discovery.value.request, discoveryCache);
@@ -113,7 +113,8 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const findings = [...routing.value.findings];
 
   // 5. Read the routes and the workload's objects, and check that the router can split these routes.
-  const routeRead = await readRoutesAndWorkload(input, routing.value.target, selection, discoveryCache);
+  const routedTarget = { ...routing.value.target, ...(spec.group && { group: spec.group }) };
+  const routeRead = await readRoutesAndWorkload(input, routedTarget, selection, discoveryCache);
   if (!routeRead.ok) return reject([...findings, ...routeRead.problem]);
   const { target, cache } = routeRead.value;
   const routeFindings = checkRoutesCanBeSplit(spec, router, target, cache);
@@ -124,6 +125,9 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const ruleCache = mergeCaches({ objects: new Map(), lists: selection.lists ?? new Map() }, cacheWithSamplePod);
   const ruleFindings = await runClusterChecks(cluster, input.checks, ruleContext, ruleCache, signal);
   findings.push(...downgradeAllowedErrors([...routeFindings, ...planFindings, ...ruleFindings], allow));
+  // A policy may lack its copy only because a read failed. That error is reported instead, so the run tries again.
+  const hasPolicyMismatch = hasErrors(findings.filter(({ code }) => code === 'policy-mismatch'));
+  if (hasPolicyMismatch && copyErrors.length > 0) return reject(copyErrors);
   const canDryRun = !hasErrors(findings);
   findings.push(...checkUnusedAllowEntries(findings, allow), ...metrics.findings);
 

@@ -79,12 +79,15 @@ const reportUnreadableKinds = (
   const isNote = unreadableLists.every(
     ({ ref, response }) => response.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'),
   );
+  const advice = unreadableLists.some(({ response }) => response.kind === 'forbidden')
+    ? 'To run these checks, grant `list` on those kinds. `command: plan` prints the full Role.'
+    : 'To run these checks, try again when the API server answers.';
   return [
     createFinding(
       'rbac-unreadable',
       'cluster',
       `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`,
-      'To run these checks, grant `list` on those kinds. `command: plan` prints the full Role.',
+      advice,
       isNote ? { severity: 'note' } : {},
     ),
   ];

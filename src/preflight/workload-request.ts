@@ -29,6 +29,8 @@ export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: Worklo
   left: [],
   service: spec.service,
   version: getRequestedVersion(spec),
+  ...(spec.retargetedServices && { retargetedServices: spec.retargetedServices }),
+  ...(spec.skipsAnalysis && { skipsAnalysis: true }),
   ...(spec.preview === undefined ? {} : { preview: spec.preview }),
   ...(usesServicePlaceholder(spec) ? { metricsByService: true } : {}),
   unit: spec.route?.kind === 'replicas' ? 'pods' : 'requests',
@@ -41,9 +43,8 @@ export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: Worklo
 const usesServicePlaceholder = ({ metrics }: Spec): boolean =>
   findPlaceholders(JSON.stringify(metrics)).some(({ name }) => name === 'service');
 
-const getRequestedVersion = ({ command, manifest, images, skipsAnalysis }: Spec): RequestedVersion => {
-  if (command === 'rollback' && manifest === null)
-    return { kind: 'previous', ...(skipsAnalysis && { isUrgent: true }) };
+const getRequestedVersion = ({ command, manifest, images }: Spec): RequestedVersion => {
+  if (command === 'rollback' && manifest === null) return { kind: 'previous' };
   return manifest === null ? { kind: 'images', images } : { kind: 'manifest', manifest, template: null };
 };
 

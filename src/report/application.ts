@@ -3,10 +3,13 @@ import { describeApplicationChanges, type PlannedApplication } from '../model/ap
 import { buildReportSection, type ReportSection } from './document.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
 
+/** A line must have room for fifty changes and the Jobs that follow them. */
+const MAX_LINE_LENGTH = 5_000;
+
 export const buildHelmOrApplyChangesSection = (plan: PlannedApplication | undefined): ReportSection | null => {
   if (plan === undefined) return null;
   const lines = describeApplicationChanges(plan).map(
-    (line) => `- ${inlineTextToMarkdown(inlineText`${messageToInlineText(line)}`)}`,
+    (line) => `- ${inlineTextToMarkdown(inlineText`${messageToInlineText(line, MAX_LINE_LENGTH)}`)}`,
   );
   return buildReportSection(null, [lines.join('\n')]);
 };

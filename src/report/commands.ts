@@ -2,6 +2,7 @@
 import { COMMAND_ANNOTATION } from '../kube/objects/command-annotation.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { CommandName } from '../model/command.ts';
+import { getStateOwner } from '../model/group.ts';
 import type { Target } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { findCommandRejection } from '../rollout/machine/commands.ts';
@@ -20,12 +21,13 @@ const isShellSafeWord = (word: string): boolean => /^[A-Za-z0-9._:/@=-]{1,512}$/
  * a name is not safe to paste into a shell.
  */
 export const buildKubectlAnnotateCommand = (target: Target, command: CommandName): string | null => {
-  const { namespace, deployment, rolloutId } = target;
-  const names = [namespace, buildStateObjectName(deployment)];
+  const { namespace, rolloutId } = target;
+  const stateName = buildStateObjectName(getStateOwner(target));
+  const names = [namespace, stateName];
   // The command includes the rollout id, so that a line that is pasted too late cannot control the next rollout.
   const value = `${command}@${rolloutId}`;
   if (!names.every(isShellSafeResourceName) || !isShellSafeWord(value)) return null;
-  return `kubectl -n ${namespace} annotate configmap ${buildStateObjectName(deployment)} --overwrite ${COMMAND_ANNOTATION}=${value}`;
+  return `kubectl -n ${namespace} annotate configmap ${stateName} --overwrite ${COMMAND_ANNOTATION}=${value}`;
 };
 
 /** Builds a `kubectl` command for the rollout's namespace. Returns null if an argument is not safe to paste. */

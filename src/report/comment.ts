@@ -1,6 +1,7 @@
 // Assembles the pull request comment and the job summary.
 
 import { getNextStepForReason } from '../findings/advice-by-reason.ts';
+import { getLeadMember } from '../model/group.ts';
 import type { JournalEntry } from '../model/journal.ts';
 import type { PodNote } from '../model/outcome.ts';
 import type { PodDiagnostics } from '../model/pod-diagnostics.ts';
@@ -31,6 +32,7 @@ import {
   SUMMARY_SIZE_LIMIT,
 } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
+import { buildGroupStatusSection, buildOtherMemberSections } from './group.ts';
 import { renderAutoscalerNoteForPausedRollout, renderHaltedRolloutAdvice, renderLastObservedState } from './halted.ts';
 import { renderHeadlineMarkdown } from './headline.ts';
 import {
@@ -146,6 +148,7 @@ const buildRolloutSections = (
   options: ReportOptions,
   diagnostics: PodDiagnostics | undefined,
 ): readonly (ReportSection | null)[] => [
+  buildGroupStatusSection(rollout),
   buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, options.now)]),
   buildReportSection(null, renderRolloutStatusParagraphs(rollout, options.now)),
   buildResponseBreakdownSection(rollout),
@@ -164,8 +167,9 @@ const buildRolloutSections = (
     rollout.steps.length === 0 && rollout.finishedAt !== null ? null : renderStepTable(rollout),
     renderControlCommandsHint(rollout),
   ]),
-  buildHelmOrApplyChangesSection(rollout.plan.target.application),
+  buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.application),
   buildWarningsSection(rollout.warnings),
+  ...buildOtherMemberSections(rollout),
   buildCommandAuditSection(rollout),
   buildPodLogsSection(options.pods, options.podLines),
   buildCheckWorkflowsSection(rollout),

@@ -1,6 +1,7 @@
 import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { CommandName } from '../model/command.ts';
+import { getStateOwner } from '../model/group.ts';
 import type { ContainerImage, ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../model/plan.ts';
 import type { Rollout, VersionStatus } from '../model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
@@ -234,12 +235,14 @@ const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
       : null;
   const isCommitted = rollout.committedAt !== null;
   const revertStableGroup = isCommitted && isStableDeployedByUser(rollout) ? formatRevertStableCommands(rollout) : null;
-  const manualUndo = isCommitted
-    ? renderShellCommandBlock(
-        'Run each group only after the one before it has taken effect.',
-        formatManualRollbackCommands(rollout),
-      )
-    : [];
+  // These commands would undo only one of several Deployments, and delete the state of all.
+  const manualUndo =
+    isCommitted && target.group === undefined
+      ? renderShellCommandBlock(
+          'Run each group only after the one before it has taken effect.',
+          formatManualRollbackCommands(rollout),
+        )
+      : [];
   return [
     ...renderShellCommandBlock('**Inspect**', [formatShellCommandGroup('Read-only', buildInspectCommands(target))]),
     ...renderShellCommandBlock('**Finish**', [isCommitted ? buildAnnotateGroup('promote') : null]),
@@ -341,7 +344,7 @@ const buildCleanupCommands = (target: Target): readonly (string | null)[] => {
   if (resourcesToDelete.length > 0) commands.push(buildKubectlCommand(target, 'delete', ...resourcesToDelete));
 
   commands.push(...buildAutoscalerRestoreCommands(target));
-  const stateName = buildStateObjectName(target.deployment);
+  const stateName = buildStateObjectName(getStateOwner(target));
   commands.push(buildKubectlCommand(target, 'delete', `configmap/${stateName}`, `lease/${stateName}`));
   return commands;
 };

@@ -17,6 +17,7 @@ import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
 import { findCanaryStartError } from '../rollout/machine/describe-pods.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
+import { formatTruncatedNameList } from './clusters.ts';
 import { describeExternalControllerStatus } from './controllers/describe.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {
@@ -155,6 +156,26 @@ export const buildPlanHeadline = (outcome: RunOutcome & { readonly kind: 'planne
   return inlineText`${icon} ${deployment}: plan: ${to} can be released${warningSuffix}: ${steps}, at least ${formatDuration(durationMs)}; nothing was changed`;
 };
 
+/** In a release of several Deployments, the headline describes the plan that most needs attention. */
+const selectRiskiestPlan = (details: PlanDetails): PlanDetails => {
+  const { members = [], durationMs } = details;
+  const member = members.find(findPredictedRollback) ?? members.find(findMainPlanWarning);
+  return member === undefined ? details : { ...member, members, durationMs };
+};
+
+const listOtherMemberNames = (plan: Plan, members: readonly { readonly plan: Plan }[] = []): readonly string[] =>
+  members.map((member) => member.plan.target.deployment).filter((name) => name !== plan.target.deployment);
+
+const formatOtherMembersSuffix = ({ plan, members }: Rollout | PlanDetails): string => {
+  const names = listOtherMemberNames(plan, members);
+  return names.length === 0 ? '' : ` · together with ${formatTruncatedNameList(names)}`;
+};
+
+const formatUnanalysedMembersSuffix = ({ plan, members, phase }: Rollout): string => {
+  const names = listOtherMemberNames(plan, members?.filter(formatNotAnalysedSuffix));
+  return phase !== 'promoted' || names.length === 0 ? '' : ` · not analysed: ${formatTruncatedNameList(names)}`;
+};
+
 /**
  * Builds the report's first line, which by itself shows whether the release is fine. `cluster` is the cluster name to
  * use if there is no rollout yet.
@@ -164,13 +185,15 @@ export const buildReportHeadline = (subject: ReportSubject, now: Ms, cluster: st
     return buildExternalControllerHeadline(subject.rollout, now, formatReasonSuffix(subject.rollout, now));
   switch (subject.kind) {
     case 'running':
-      return buildRunningHeadline(subject.rollout, now);
+      return inlineText`${buildRunningHeadline(subject.rollout, now)}${formatOtherMembersSuffix(subject.rollout)}`;
     case 'finished':
-      return buildFinishedHeadline(subject.rollout, now);
+      return inlineText`${buildFinishedHeadline(subject.rollout, now)}${formatOtherMembersSuffix(subject.rollout)}${formatUnanalysedMembersSuffix(subject.rollout)}`;
     case 'unchanged':
       return buildUnchangedHeadline(subject, formatReasonClause(subject.reason, now), cluster);
-    case 'planned':
-      return buildPlanHeadline(subject);
+    case 'planned': {
+      const details = selectRiskiestPlan(subject.details);
+      return inlineText`${buildPlanHeadline({ ...subject, details })}${formatOtherMembersSuffix(details)}`;
+    }
     case 'first-release':
       return buildFirstReleaseHeadline(subject, now, cluster);
     case 'accepted':
@@ -286,8 +309,7 @@ const describeCanaryShare = (rollout: Rollout): InlineText => {
 const describePromotionStage = (rollout: Rollout): InlineText => {
   const shareText = describeCanaryShare(rollout);
   const { stage } = rollout;
-  if (hasStageFlag(stage, 'isHelmHandover'))
-    return inlineText`${shareText}returning traffic to stable before Helm runs`;
+  if (hasStageFlag(stage, 'isHelmHandover')) return inlineText`${shareText}running Helm`;
   if (hasStageFlag(stage, 'awaitsUserDeploy'))
     return inlineText`${shareText}waiting for stable to run the analysed image`;
   if (hasStageFlag(stage, 'isReportedAsStableUpdate')) return inlineText`${shareText}updating stable`;
@@ -359,7 +381,7 @@ const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string)
 };
 
 /** Flags a release that was promoted without any analysed step, which `on-no-data: ignore` allows. */
-const formatNotAnalysedSuffix = ({ steps, skipsSteps, load }: Rollout): string => {
+export const formatNotAnalysedSuffix = ({ steps, skipsSteps, load }: Rollout): string => {
   if (load?.answeredAt != null) return '';
   const stepMetrics = steps.flatMap(({ metrics }) => metrics);
   return stepMetrics.length > 0 && stepMetrics.every(isMetricUnanalysed) && !skipsSteps

@@ -10,7 +10,7 @@ import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
 import type { Plan, PlannedStep, Target } from '../model/plan.ts';
-import { findWhyStableServesDuringUpdate } from '../model/serving.ts';
+import { doesHelmRunLast } from '../model/serving.ts';
 import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { roundOffFloatError } from '../promql/arithmetic.ts';
@@ -23,6 +23,7 @@ import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { buildForecastSections } from './forecast.ts';
+import { buildGroupPlanSection } from './group.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
 import { describePlannedLogsCheck } from './logs.ts';
@@ -153,10 +154,25 @@ const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly stri
  * Builds the report of `command: plan`. It covers the findings, steps, duration, peak pods, queries and thresholds,
  * forecast, planned changes and RBAC permissions.
  */
-export const buildPlanReportSections = (details: PlanDetails): readonly (ReportSection | null)[] => [
-  buildReportSection(null, [renderPlanNameAndVersionsLine(details.plan)]),
-  ...buildFindingSections(details.findings),
-  buildHelmOrApplyChangesSection(details.plan.target.application),
+export const buildPlanReportSections = (details: PlanDetails): readonly (ReportSection | null)[] => {
+  const { plan, members } = details;
+  const watchdogRoles = (members ?? [details]).flatMap(({ watchdogRole }) => watchdogRole ?? []);
+  return [
+    members ? buildGroupPlanSection(details) : buildReportSection(null, [renderPlanNameAndVersionsLine(plan)]),
+    ...buildFindingSections(details.findings),
+    buildHelmOrApplyChangesSection(plan.target.application),
+    ...(members?.map(buildMemberPlanSection) ?? buildCanaryPlanSections(details)),
+    ...buildRbacSections({ role: details.role, watchdogRole: watchdogRoles.join('---\n') || null }),
+  ];
+};
+
+const buildMemberPlanSection = (member: PlanDetails): ReportSection | null =>
+  buildReportSection(
+    inlineText`Plan for ${member.plan.target.deployment}`,
+    buildCanaryPlanSections(member).map((section) => section?.body ?? null),
+  );
+
+const buildCanaryPlanSections = (details: PlanDetails): readonly (ReportSection | null)[] => [
   buildReportSection(null, [renderPlannedStepsTable(details.plan)]),
   buildReportSection(null, [
     `A healthy release takes at least ${formatDuration(details.durationMs)}${details.peak === null ? '' : ` and runs up to ${describePeakResources(details.peak)}`}.`,
@@ -166,6 +182,9 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
   buildQueriesAndThresholdsSection(details.plan),
   ...buildForecastSections(details.plan, details.foresight),
   buildReportSection(inlineText`Planned changes`, [renderPlannedChangesTable(details)]),
+];
+
+const buildRbacSections = (details: Pick<PlanDetails, 'role' | 'watchdogRole'>): readonly (ReportSection | null)[] => [
   buildReportSection(inlineText`RBAC permissions`, [toMarkdownCodeBlock(details.role, 'yaml')]),
   details.watchdogRole === null
     ? null
@@ -212,6 +231,7 @@ const describeRolloutPolicies = (plan: Plan): readonly string[] => {
     describePlannedPodHealthCheck(plan),
     describePlannedLogsCheck(plan),
     describeInPlacePromotion(plan),
+    doesHelmRunLast(plan) ? inlineText`Helm runs last, once stable has the new version and all traffic.` : null,
     describePlannedPreview(plan),
     describePlannedSmokeTests(plan),
     describePlannedLoad(plan),
@@ -232,8 +252,6 @@ const describePlannedSmokeTests = ({ smoke = [], abilities }: Plan): InlineText 
 
 const describeInPlacePromotion = (plan: Plan): InlineText | null => {
   const lastStep = plan.steps.at(-1);
-  if (findWhyStableServesDuringUpdate(plan) === 'helm')
-    return inlineText`The chart has the route or the autoscaler, so all traffic returns to stable before Helm runs. Users get the old version until stable's rolling update has replaced it.`;
   if (!isStableUpdatedInPlace(plan) || lastStep === undefined) return null;
   return inlineText`After the last step stable is updated in place, by its own rolling update, while the canary keeps ${formatWeight(lastStep.weight)} (${inlineCode('promote-at: last-step')}).`;
 };

@@ -1,5 +1,6 @@
 import { type Finding, withRuleId } from '../findings/finding.ts';
 import type { Forecast, MetricForecast, MetricPowerAnalysis, RegressionFactor } from '../model/forecast.ts';
+import { prefixWithDeployment } from '../model/group.ts';
 import type { FirstRelease, ReleaseStatus, RunOutcome } from '../model/outcome.ts';
 import { REASONS, type Reason } from '../model/reason.ts';
 import type { Rollout, StepRecord } from '../model/rollout.ts';
@@ -53,6 +54,11 @@ export interface ResultJson {
   readonly workflows?: readonly ResultWorkflow[];
   /** The responses to the generated requests of `load`. Unset if none were sent. */
   readonly load?: readonly ResultLoad[];
+  /**
+   * The result of each Deployment that had a canary, if `deployment` names several. `rollout`, `steps` and `harm` then
+   * describe the one that decided the status.
+   */
+  readonly services?: readonly ResultService[];
   /** Every open rollout that was found. Only set for `status` and `sweep`. */
   readonly rollouts?: readonly ResultRollout[];
   /**
@@ -63,6 +69,8 @@ export interface ResultJson {
 }
 
 type ResultFinding = Pick<Finding, 'severity' | 'where' | 'message'> & { readonly rule: string };
+
+type ResultService = Pick<ResultJson, 'status' | 'reasonCode' | 'reason' | 'rollout' | 'steps' | 'harm'>;
 
 type ResultMetric = StepRecord['metrics'][number];
 
@@ -98,7 +106,10 @@ export const getOutcomeStatus = (outcome: RunOutcome): ReleaseStatus => {
 
 export const getOutcomeReason = (outcome: RunOutcome): Reason => {
   if (outcome.kind !== 'finished') return outcome.reason;
-  const { phase, reason } = outcome.rollout;
+  const { phase, reason, plan, members = [] } = outcome.rollout;
+  const { deployment } = plan.target;
+  if (reason !== null && members.some((member) => member.reason?.deployment === deployment))
+    return { ...reason, text: prefixWithDeployment(reason.text, deployment) };
   if (reason !== null) return reason;
   if (phase === 'left') return { code: 'paused', text: REASONS.paused, metric: null };
   if (phase === 'promoted') return { code: 'completed', text: REASONS.completed, metric: null };
@@ -233,6 +244,16 @@ const listOutcomeWarnings = (outcome: RunOutcome): readonly string[] => {
   );
 };
 
+const listMemberOutcomes = (outcome: RunOutcome): readonly RunOutcome[] | undefined => {
+  if (outcome.kind === 'planned') return outcome.details.members?.map((details) => ({ ...outcome, details }));
+  return outcome.kind === 'finished' ? outcome.rollout.members?.map((rollout) => ({ ...outcome, rollout })) : undefined;
+};
+
+const buildServiceResult = (outcome: RunOutcome): ResultService => {
+  const { status, reasonCode, reason, rollout, steps, harm } = buildResultOutput(outcome);
+  return { status, reasonCode, reason, rollout, steps, harm };
+};
+
 /**
  * Builds the `result` output. `cluster` is this run's cluster name, and is used unless the rollout has a saved one.
  * `earlyFindings` are warnings that were logged before the outcome existed.
@@ -244,6 +265,7 @@ export const buildResultOutput = (
 ): ResultJson => {
   const rollout = outcome.kind === 'finished' ? outcome.rollout : null;
   const { code, text } = getOutcomeReason(outcome);
+  const services = listMemberOutcomes(outcome)?.map(buildServiceResult);
   return {
     schemaVersion: 1,
     status: getOutcomeStatus(outcome),
@@ -259,6 +281,7 @@ export const buildResultOutput = (
       where,
       message,
     })),
+    ...(services && { services }),
     ...(rollout?.load === undefined ? {} : { load: buildLoadResultOutput(rollout) }),
     ...(rollout?.workflows === undefined ? {} : { workflows: buildCheckWorkflowsOutput(rollout) }),
     ...(outcome.kind === 'accepted' && REASONS_WITH_ROLLOUT_LIST.has(code)

@@ -8,6 +8,7 @@ import type { Cluster } from '../ports/cluster.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
 import {
   loadHelmChart,
+  readConfigHooks,
   readRollbackHooks,
   rerenderChartAndDetectGeneratedValues,
   withSavedGeneratedChartValues,
@@ -40,6 +41,8 @@ export interface InstalledRevision {
   readonly objects: readonly KubeObject[];
   /** The hooks that Helm runs when it rolls back to this revision. */
   readonly rollbackHooks: readonly KubeObject[];
+  /** The ConfigMaps and Secrets that this revision wrote as pre-upgrade hooks. */
+  readonly configHooks: readonly KubeObject[];
 }
 
 export interface Application {
@@ -189,7 +192,8 @@ export const createApplication = ({
     );
     if (!objects.ok) return objects;
     const rollbackHooks = await readRollbackHooks(reader, release.value);
-    const installedRevision = { release: release.value, objects: objects.value, rollbackHooks };
+    const configHooks = await readConfigHooks(reader, release.value);
+    const installedRevision = { release: release.value, objects: objects.value, rollbackHooks, configHooks };
     revisions.set(number, installedRevision);
     return ok(installedRevision);
   };

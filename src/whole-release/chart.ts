@@ -11,6 +11,7 @@ import { listWorkloadImages } from './objects/workloads.ts';
 import {
   computeReleaseDigest,
   concatResultLists,
+  listConfigHooks,
   parseManifestAndRegisterSecrets,
   type ReleaseSource,
   type RenderedChart,
@@ -64,6 +65,11 @@ const parseReleaseHooks = async (
   return concatResultLists(
     await Promise.all([...parseHooksForEvent(`pre-${verb}`, 'before'), ...parseHooksForEvent(`post-${verb}`, 'after')]),
   );
+};
+
+export const readConfigHooks = async (reader: SourceReader, release: HelmRelease): Promise<readonly KubeObject[]> => {
+  const hooks = await parseReleaseHooks(reader, { release, isInstall: false, skipsHooks: false, generated: [] });
+  return hooks.ok ? listConfigHooks(hooks.value) : [];
 };
 
 /** A rollback hook that cannot be parsed is skipped here, because Helm reports it when it runs the hook. */

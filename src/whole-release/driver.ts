@@ -3,6 +3,7 @@
 import { hasHashedEnvValues, withEnvValuesRestored } from '../kube/objects/env-digests.ts';
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
 import { type ApplicationProgress, type ApplicationStep, NO_APPLICATION_PROGRESS } from '../model/application.ts';
+import type { Plan } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { ApplicationDriver } from '../ports/application.ts';
@@ -64,15 +65,19 @@ const convertTaskResultToWriteOutcome = (
 };
 
 export const createApplicationDriver = (application: Application): ApplicationDriver => {
-  const buildTaskContext = ({ plan: rollout }: Rollout, log: TaskContext['log']): TaskContext | null => {
+  const buildTaskContext = (
+    { plan: rollout }: Rollout,
+    log: TaskContext['log'],
+    members: readonly Plan[] = [rollout],
+  ): TaskContext | null => {
     const { application: plan, namespace, deployment, rolloutId } = rollout.target;
     if (plan === undefined) return null;
     const stable = createObjectRef(DEPLOYMENT, namespace, deployment);
-    return { application, plan, stable, rolloutId, readyMs: rollout.timings.readyMs, rollout, log };
+    return { application, plan, stable, rolloutId, readyMs: rollout.timings.readyMs, rollout, members, log };
   };
   return {
-    advance: async (rollout, step, { isWanted, log }) => {
-      const context = buildTaskContext(rollout, log);
+    advance: async (rollout, step, { isWanted, log, members }) => {
+      const context = buildTaskContext(rollout, log, members);
       if (context === null) return null;
       const progress = rollout.application ?? NO_APPLICATION_PROGRESS;
       const tasks = listTasksForReleasePhase(

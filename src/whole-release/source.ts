@@ -8,6 +8,7 @@ import type { ContainerImage } from '../model/plan.ts';
 import { mapInBatches } from '../util/batches.ts';
 import { toCanonicalJson } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
+import { type JobHook, listJobHooks, readHookDeleteResults } from './annotated-jobs.ts';
 import type { HelmRelease } from './helm/release.ts';
 import { getObjectAnnotation } from './objects/apply.ts';
 import { readManifestObjects } from './objects/convert.ts';
@@ -18,6 +19,8 @@ import type { SourceReader } from './source-reader.ts';
 export interface SourceMigration extends Pick<PlannedMigration, 'when' | 'replaces' | 'deleteOn'> {
   readonly object: KubeObject;
   readonly origin: 'hook' | 'release' | 'file';
+  /** Set for a Job in `apply` that is annotated as a hook, unless `migrations` names it. */
+  readonly annotation?: JobHook;
 }
 
 /** A rendered Helm chart, with the options of the user's command that affect how it is applied. */
@@ -42,7 +45,7 @@ export interface ReleaseSource {
   readonly earlierDigest?: string;
   /** The release's objects, excluding the migrations. */
   readonly objects: readonly KubeObject[];
-  /** The migrations, in the order in which they run. */
+  /** The migrations. A saved plan refers to them by their position in this list. */
   readonly migrations: readonly SourceMigration[];
   /** The rendered chart. Unset for manifests, and for a chart that cannot be rendered before its CRDs are installed. */
   readonly chart?: RenderedChart;
@@ -66,6 +69,13 @@ export const listManifestObjects = ({
   ...objects,
   ...migrations.filter(({ origin }) => origin === 'release').map(({ object }) => object),
 ];
+
+/** Lists the ConfigMaps and Secrets that are pre-upgrade hooks and stay afterwards, so that the app can read them too. */
+export const listConfigHooks = (hooks: readonly SourceMigration[] = []): readonly KubeObject[] =>
+  hooks
+    .filter(({ when, deleteOn }) => when === 'before' && !deleteOn.includes('succeeded'))
+    .map(({ object }) => object)
+    .filter(({ apiVersion, kind }) => apiVersion === 'v1' && (kind === 'ConfigMap' || kind === 'Secret'));
 
 /** Turns all of a chart's hooks into migrations, so that the action runs them and Helm runs none. */
 export const withHooksAsMigrations = <Input extends ReleaseSource>(source: Input): Input => {
@@ -216,6 +226,29 @@ export const separateMigrationJobsFromObjects = async (
   });
 };
 
+/** Turns each run of an annotated Job into a migration. The existing migrations keep their positions. */
+const withAnnotatedJobsAsMigrations = (source: ReleaseSource, spec: ApplicationSpec): ReleaseSource => {
+  const namedJobs = spec.migrations.map(parseJobReference);
+  const migrations = [...source.migrations];
+  for (const object of listManifestObjects(source)) {
+    if (namedJobs.includes(object.metadata.name)) continue;
+    for (const annotation of listJobHooks(object, source.objects)) {
+      const deleteOn = readHookDeleteResults(object);
+      const migration = {
+        ...createJobToMigrationConverter('release')(object),
+        when: annotation.when,
+        deleteOn,
+        annotation,
+      };
+      const index = migrations.findIndex((other) => other.object === object && other.annotation === undefined);
+      if (index === -1) migrations.push(migration);
+      else migrations[index] = migration;
+    }
+  }
+  const objects = source.objects.filter((object) => !migrations.some((migration) => migration.object === object));
+  return { ...source, objects, migrations };
+};
+
 export const loadManifests = async (
   reader: SourceReader,
   spec: ApplicationSpec,
@@ -224,5 +257,7 @@ export const loadManifests = async (
   if (!readResult.ok) return readResult;
   const splitResult = await separateMigrationJobsFromObjects(reader, spec, readResult.value, {});
   if (!splitResult.ok) return splitResult;
-  return ok({ ...splitResult.value, digest: computeReleaseDigest(splitResult.value) });
+  // The digest is computed first, so that it equals that of a rollout which an earlier version of the action left open.
+  const digest = computeReleaseDigest(splitResult.value);
+  return ok(withAnnotatedJobsAsMigrations({ ...splitResult.value, digest }, spec));
 };

@@ -90,6 +90,26 @@ const expectCopiesCreatedAndDeleted = (shop: Shop, { stdout }: ReleaseRun): void
 
 describe.concurrent('policies that select stable but not the canary', () => {
   test(
+    'copies a policy whose first list timed out',
+    inShopWithPolicies({}, async (shop) => {
+      // Pre-flight chooses the copies before it lists the Deployments, so all of that list's retries fail.
+      let hasListedDeployments = false;
+      shop.cluster.faults.push({
+        matches: ({ verb, resource }) => {
+          hasListedDeployments ||= verb === 'list' && resource === 'deployments';
+          return resource === 'networkpolicies' && !hasListedDeployments;
+        },
+        answer: { kind: 'status', code: 504, reason: 'Timeout', message: 'request did not complete' },
+      });
+      const release = await shop.release();
+
+      expect(release.stdout).toContain('request did not complete');
+      expect(release.outputs['status']).toBe('promoted');
+      expectCopiesCreatedAndDeleted(shop, release);
+    }),
+  );
+
+  test(
     'rejects and names all policies that it may not copy, and writes nothing',
     inShopWithPolicies({}, async (shop) => {
       const release = await shop.release({ kubeconfig: buildPolicyReaderKubeconfig(shop) });

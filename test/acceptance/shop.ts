@@ -36,6 +36,7 @@ export interface ResultOutput {
   readonly reasonCode: string;
   readonly reason: string;
   readonly rollout: { readonly id: string; readonly startedAt: string; readonly finishedAt: string } | null;
+  readonly services?: readonly Pick<ResultOutput, 'status' | 'steps'>[];
   readonly steps: readonly {
     readonly weight: number;
     /** An ISO 8601 timestamp. */

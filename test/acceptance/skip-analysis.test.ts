@@ -21,16 +21,15 @@ const SLOW_RELEASE_INPUTS = {
   until: '20',
 };
 const FAST_ROLLBACK_INPUTS = { ...SLOW_RELEASE_INPUTS, command: 'rollback', image: '', 'skip-analysis': 'true' };
+const UNREADY_IMAGE = `${STABLE_IMAGE}-never`;
 
 /** Replaces every stable pod with a pod that fails its readiness probe. */
 const makeStableUnready = async (shop: Shop): Promise<void> => {
-  const stable = structuredClone(shop.object('Deployment', 'checkout'));
-  const { template } = stable.spec as { template: { metadata: object } };
-  template.metadata = { ...template.metadata, annotations: { 'farm/ready': 'false' } };
+  const stable = JSON.parse(JSON.stringify(shop.object('Deployment', 'checkout')).replace(STABLE_IMAGE, UNREADY_IMAGE));
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } };
   shop.cluster.apply([{ ...stable, spec: { ...(stable.spec as object), strategy } }]);
   await shop.until('the old pods to go', () =>
-    shop.cluster.list('v1', 'Pod', 'shop').every(({ metadata }) => metadata.annotations?.['farm/ready'] === 'false'),
+    shop.cluster.list('v1', 'Pod', 'shop').every(({ spec }) => JSON.stringify(spec).includes(UNREADY_IMAGE)),
   );
   shop.cluster.apply([{ ...shop.object('Deployment', 'checkout'), spec: stable.spec }]);
 };
@@ -71,6 +70,18 @@ describe.concurrent('skip-analysis', () => {
       expectStatus(await shop.release({ command: 'rollback', image: '' }), 'rejected', 'stable-not-healthy', 1);
       expectStatus(await shop.release(FAST_ROLLBACK_INPUTS), 'promoted', 'completed', 0);
       expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    '`skip-analysis` releases a hotfix while stable is not ready',
+    inShop({}, async (shop) => {
+      await makeStableUnready(shop);
+
+      expectStatus(await shop.release({}, { timeoutMs: 600_000 }), 'rejected', 'stable-not-healthy', 1);
+      expectStatus(await shop.release({ 'skip-analysis': 'true' }), 'promoted', 'completed', 0);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       await expectCleanedUp(shop);
     }),
   );

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { type ConfigResult, parseConfigToSpec } from '../../src/config/read.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import type { ConfigResult } from '../../src/config/result.ts';
 import type { Finding } from '../../src/findings/finding.ts';
 import { createListRef, POD } from '../../src/kube/objects/objects.ts';
 import type { BoundQuery, Sample } from '../../src/model/sample.ts';

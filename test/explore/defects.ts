@@ -19,6 +19,12 @@ export const DEFECTS: readonly Defect[] = [
     put: '[]',
   },
   {
+    name: 'a service goes on although another has failed',
+    file: 'src/rollout/machine/group/transitions.ts',
+    find: 'if (hasChanged(followers)) return followers;',
+    put: '',
+  },
+  {
     name: 'followers are left behind',
     file: 'src/whole-release/tasks/steps.ts',
     find: 'if (failure !== undefined) return [recordTask];',

@@ -37,6 +37,7 @@ const describeReleaseShape = ({ route, metrics, weights, intervalMs, ...options 
     `weights ${weights.join(', ')}% for ${formatSeconds(intervalMs)} each`,
     ...(whole === undefined ? [] : [`a whole release with ${whole}`]),
     ...(earlyExposure === null ? [] : [`with ${earlyExposure}`]),
+    ...(options.hasSecondService ? ['with a second service'] : []),
     ...(options.hasLoad ? ['with load'] : []),
     ...(promoteAt === '100' ? [] : [`promote-at: ${promoteAt}`]),
     ...(until === null ? [] : [`until: ${until}`]),

@@ -111,6 +111,15 @@ const drawWholeReleaseMethod = (seed: number, { until }: ReleaseShape): Pick<Rel
         [{ whole: 'followers' }, 1],
       ]);
 
+/** The second service has a plain HTTPRoute and no simulated app, so it joins only releases that need no more. */
+const withRandomSecondService = (shape: ReleaseShape, seed: number): ReleaseShape => {
+  const hasFiles = shape.whole !== undefined && shape.whole !== 'followers';
+  const isPlain = shape.route === 'httproute' && shape.earlyExposure !== 'mirror' && !shape.sticky && !shape.hasLoad;
+  return hasFiles && isPlain && createRandomStream(seed * 6_151 + 46)() < 0.7
+    ? { ...shape, hasSecondService: true }
+    : shape;
+};
+
 const drawNetworkLatency = (random: Random): NetworkLatency => ({
   usualMs: drawIntegerBetween(random, 1, 5),
   spikes: random() < 0.3 ? 0.001 * drawIntegerBetween(random, 1, 5) : 0,
@@ -288,5 +297,6 @@ export const drawSchedule = (seed: number): Schedule => {
   const canStick = shape.route === 'httproute' && earlyExposure !== 'preview';
   const sticky = canStick && createRandomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
   const options = { ...load, ...hold, ...sticky, ...drawWholeReleaseMethod(seed, shape) };
-  return { seed, app, shape: { ...timedShape, earlyExposure, ...options }, latency, confirmsMs, events };
+  const finalShape = withRandomSecondService({ ...timedShape, earlyExposure, ...options }, seed);
+  return { seed, app, shape: finalShape, latency, confirmsMs, events };
 };

@@ -1,3 +1,4 @@
+import { gunzipSync } from 'node:zlib';
 import type { Sandbox } from '../sandbox/index.ts';
 import type { TriggerPhase } from './schedule.ts';
 import { SHOP_NAMESPACE } from './shop.ts';
@@ -29,7 +30,11 @@ const TRIGGER_PHASES: readonly string[] = [
  */
 export const parseSavedRolloutView = ({ name, object }: ObjectSnapshot): SavedRolloutView | null => {
   const { state } = (object?.['data'] ?? {}) as { readonly state?: string };
-  return name === STATE_CONFIGMAP && state !== undefined ? (JSON.parse(state) as SavedRolloutView) : null;
+  if (name !== STATE_CONFIGMAP || state === undefined) return null;
+  const saved = JSON.parse(state) as SavedRolloutView & { readonly members?: string };
+  if (saved.members === undefined) return saved;
+  const [firstMember = ''] = gunzipSync(Buffer.from(saved.members, 'base64')).toString().split('\n');
+  return JSON.parse(firstMember) as SavedRolloutView;
 };
 
 const getTriggerPhase = (saved: SavedRolloutView | null): TriggerPhase | null => {

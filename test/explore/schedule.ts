@@ -78,6 +78,8 @@ export interface ReleaseShape {
   readonly earlyExposure: 'preview' | 'match' | 'mirror' | null;
   /** The method that also releases config, a worker and a migration. If unset, only the Deployment is released. */
   readonly whole?: 'apply' | 'helm' | 'helm with its route' | 'followers';
+  /** Set if the step also names a second service, whose new version is always good. It needs `apply` or Helm. */
+  readonly hasSecondService?: true;
 }
 
 /** The one-way network latency of each part of a request or response. */

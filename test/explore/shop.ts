@@ -1,8 +1,10 @@
 import { installApplication, NEW_DATA_OBJECTS, type WholeApp } from '../sandbox/application.ts';
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
+import { buildRoutedService } from '../sandbox/manifests.ts';
 import { servePodApp } from '../sandbox/pod-app.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { NewVersionBehaviour, ReleaseShape, Schedule } from './schedule.ts';
+import { buildGroupInputs, SECOND_SERVICE, withSecondServiceVersion, writeGroupConfigFiles } from './second-service.ts';
 
 export const PULL_HEAD_SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 export const SHOP_NAMESPACE = 'shop';
@@ -99,12 +101,14 @@ const installShop = ({ cluster }: Sandbox, shape: ReleaseShape): WholeApp | null
   }
   const releasedCount = whole === 'helm with its route' ? objects.length : 2;
   cluster.apply(objects.slice(releasedCount));
-  const app = installApplication(
-    cluster,
-    whole === 'helm with its route' ? 'helm' : whole,
-    objects.slice(0, releasedCount),
-  );
-  app.edit = (released) => [...NEW_DATA_OBJECTS, ...released];
+  const secondService = shape.hasSecondService ? buildRoutedService(SECOND_SERVICE, '1.4.1') : [];
+  if (whole !== 'helm with its route') cluster.apply(secondService.splice(2));
+  const app = installApplication(cluster, whole === 'helm with its route' ? 'helm' : whole, [
+    ...objects.slice(0, releasedCount),
+    ...secondService,
+  ]);
+  app.edit = (released) => [...NEW_DATA_OBJECTS, ...withSecondServiceVersion(released)];
+  if (shape.hasSecondService) writeGroupConfigFiles(app.run.workspace, METRICS_INPUTS);
   return app;
 };
 
@@ -181,6 +185,7 @@ export const buildInputsForShape = (shape: ReleaseShape, metricsUrl: string): Re
   'on-cancel': shape.onCancel,
   ...(shape.sticky && { sticky: 'true' }),
   ...(shape.holdsFailed && { 'on-failure': 'hold' }),
+  ...(shape.hasSecondService && buildGroupInputs(shape.metrics)),
   drain: '1s',
   hold: '20s',
   'approval-timeout': '20s',

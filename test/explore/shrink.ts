@@ -20,7 +20,8 @@ const listSimplerEvents = (event: ScheduledEvent): readonly ScheduledEvent[] => 
 /** Lists the schedules that are one step simpler than this one, with the biggest simplifications first. */
 export const listSimplerSchedules = (schedule: Schedule): readonly Schedule[] => {
   const { events, shape, latency } = schedule;
-  const { whole, ...shapeWithoutWhole } = shape;
+  const { hasSecondService, ...shapeWithOneService } = shape;
+  const { whole, ...shapeWithoutWhole } = shapeWithOneService;
   const withOneEventRemoved = events.map((_, index) => events.filter((__, other) => other !== index));
   const withOneEventSimplified = events.flatMap((event, index) =>
     listSimplerEvents(event).map((simpler) => events.map((other, at) => (at === index ? simpler : other))),
@@ -36,6 +37,7 @@ export const listSimplerSchedules = (schedule: Schedule): readonly Schedule[] =>
     ...(schedule.confirmsMs > FAST_CONFIRMATION_MS ? [{ ...schedule, confirmsMs: FAST_CONFIRMATION_MS }] : []),
     ...withOneOptionReset,
     ...(whole === undefined ? [] : [{ ...schedule, shape: shapeWithoutWhole }]),
+    ...(hasSecondService ? [{ ...schedule, shape: shapeWithOneService }] : []),
     ...(latency.usualMs > 1 ? [{ ...schedule, latency: { ...latency, usualMs: 1 } }] : []),
     ...withOneEventSimplified.map((simpler) => ({ ...schedule, events: simpler })),
   ];

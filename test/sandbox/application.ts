@@ -99,7 +99,7 @@ export const simulateJobs = (cluster: SandboxCluster, migrations: string[]): voi
   const { context } = cluster;
   const startedJobUids = new Set<string | undefined>();
   context.store.listeners.add(({ object: job }) => {
-    if (job.kind !== 'Job' || startedJobUids.has(job.metadata.uid)) return;
+    if (job.kind !== 'Job' || job.metadata.name.includes('watchdog') || startedJobUids.has(job.metadata.uid)) return;
     startedJobUids.add(job.metadata.uid);
     migrations.push(getFirstContainerImage(job));
     scheduleAfter(context, MIGRATION_MS, () => {

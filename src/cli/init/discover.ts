@@ -3,7 +3,8 @@
 import { ADAPTER_CATALOG } from '../../bootstrap/configure.ts';
 import { readWorkspaceFile } from '../../bootstrap/files/workspace-file.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
-import { type ConfigResult, listConfigErrors, parseConfigToSpec } from '../../config/read.ts';
+import { listConfigErrors, parseConfigToSpec } from '../../config/read.ts';
+import type { ConfigResult } from '../../config/result.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { stripImageTagAndDigest } from '../../kube/objects/image-name.ts';

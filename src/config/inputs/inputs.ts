@@ -89,7 +89,7 @@ const INPUT_TABLE = [
         example: 'checkout',
         description: 'The name of the stable Deployment, or `ksvc/NAME` for a Knative Service.',
         details:
-          'Optional for `status` and `sweep`, which then cover the namespace, and when `manifest` has only one Deployment. Selects the entry of `services` in the config file.',
+          'With `helm` or `apply`, a comma-separated list releases several together. Optional for `status` and `sweep`, which then cover the namespace, and when `manifest` has only one Deployment. Selects the entry of `services` in the config file.',
       }),
       defineInput({
         name: 'namespace',

@@ -100,15 +100,6 @@ export const readObjectNameInput = (reader: ConfigReader, name: InputName, form:
     reader.report(tree.place, kindProblem, 'unsupported-workload-kind');
     return null;
   }
-  const names = text.split(/[\s,]+/).filter((part) => part !== '');
-  if (name === 'deployment' && names.length > 1 && names.every((part) => findObjectNameProblem(part, form) === null)) {
-    reader.report(
-      tree.place,
-      `${quoteUserValue(text)} lists several Deployments, but a step releases only one. Use one job per Deployment, for example with a matrix`,
-      'invalid-name',
-    );
-    return null;
-  }
   return readObjectName(
     { ...tree, text: lowerCaseInvalidObjectName(text, form) },
     form,
@@ -134,4 +125,19 @@ export const readNamespaceInput = (reader: ConfigReader): string | null => {
   if (tree?.kind !== 'scalar' || tree.text.trim() !== '*') return readObjectNameInput(reader, 'namespace', 'label');
   reader.report(tree.place, "`namespace: *` is only valid with `status` and `sweep`. Use the Deployment's namespace");
   return null;
+};
+
+/**
+ * Splits `deployment` at commas and line breaks, and at spaces between valid names. A space can also follow a kind, as
+ * in `deployment web`.
+ */
+export const splitDeploymentList = (text: string): readonly string[] => {
+  // Text that cannot be a list of names, such as a shell expression, gets one error instead of one for each piece.
+  if (/[^\w\s,./-]/.test(text)) return [text];
+  return text.split(/[,\n]/).flatMap((part) => {
+    const entry = part.trim();
+    const names = entry.replace(KIND_PREFIX_BY_INPUT.deployment ?? '', '').split(/\s+/);
+    if (names.length > 1 && names.every((name) => findObjectNameProblem(name, 'subdomain') === null)) return names;
+    return entry === '' ? [] : [entry];
+  });
 };

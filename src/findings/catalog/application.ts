@@ -1,4 +1,4 @@
-import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
+import { defineErrorRule, defineNoteRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
 export const APPLICATION_CATALOG = {
   'helm-arguments': defineErrorRule(
@@ -23,7 +23,7 @@ export const APPLICATION_CATALOG = {
   ),
   'helm-hook-changes-config': defineWarningRule(
     'invalid-config',
-    'A pre-upgrade hook replaces a ConfigMap or Secret that stable reads, so stable gets the change untested. Give the hook an object of its own.',
+    'A pre-upgrade hook replaces a ConfigMap or Secret that stable reads. It is immutable, or the new version does not read it, so it cannot be tested in a copy. Give the hook an object of its own.',
   ),
   'program-not-installed': defineErrorRule(
     'invalid-config',
@@ -37,6 +37,62 @@ export const APPLICATION_CATALOG = {
     'invalid-config',
     'The chart or the manifests do not have the Deployment that `deployment` names, or have it in another namespace. Name the Deployment that gets the canary.',
   ),
+  'service-without-canary': defineWarningRule(
+    'invalid-config',
+    'The release changes a Deployment that serves traffic, and `deployment` does not name it. It gets an ordinary rolling update. Add it to `deployment`.',
+  ),
+  'released-without-canary': defineErrorRule(
+    'invalid-config',
+    "The step for another Deployment has already released this one's version, without a canary. Name both Deployments in one step.",
+  ),
+  'config-reader-not-restarted': defineWarningRule(
+    'invalid-config',
+    'Another workload reads a ConfigMap or Secret that the release changes, and is not restarted. Release it too, or restart it.',
+  ),
+  'service-override-hidden': defineWarningRule(
+    'invalid-config',
+    "An input of a step with several Deployments overrides a key in the config file's `services`. Move the input to the top level of the file.",
+  ),
+  'deployments-share-service': defineErrorRule(
+    'invalid-config',
+    'Two Deployments in `deployment` are behind one Service, so their canaries cannot get separate weights. Name only one of them, or give each its own Service.',
+  ),
+  'rollback-released-apart': defineErrorRule(
+    'nothing-to-roll-back',
+    '`command: rollback` names several Deployments that were last released separately. Roll back one at a time.',
+  ),
+  'target-port-moves': defineWarningRule(
+    'invalid-config',
+    "The release changes the `targetPort` of stable's Service. Routed requests are safe, but other clients lose some while stable is updated. To avoid that, first release a named `targetPort`.",
+  ),
+  'target-port-shared': defineErrorRule(
+    'invalid-config',
+    'The release changes the `targetPort` of a Service that must reach both versions, as with `route: replicas`, `route: selector` or `promote-at: last-step`. First release a named `targetPort`, then change the number.',
+  ),
+  'service-address-removed': defineWarningRule(
+    'invalid-config',
+    "The release removes stable's Service or one of its ports, so requests fail until their route or client has switched. To lose none, add the new one first, and remove the old one in the next release.",
+  ),
+  'replicas-left-to-autoscaler': defineNoteRule(
+    'autoscaler',
+    '`replicas` in the chart or manifests would shrink a workload that an autoscaler has grown, so its current size is kept. Remove `replicas` from the files.',
+  ),
+  'rollback-resets-replicas': defineWarningRule(
+    'autoscaler',
+    "`helm rollback` shrinks an autoscaled workload to the earlier revision's `replicas` for a moment. To avoid that, release the earlier commit.",
+  ),
+  'rollback-build-unknown': defineErrorRule(
+    'nothing-to-roll-back',
+    'The app has a moving tag such as `latest`, and the build that it ran before is not on record. Release that build by its digest.',
+  ),
+  'policy-after-canary': defineWarningRule(
+    'policy-mismatch',
+    'A NetworkPolicy could block running pods, so the canary runs without it. If the new version needs it, release the policy first.',
+  ),
+  'prerequisite-after-canary': defineErrorRule(
+    'invalid-config',
+    'The canary or a new backend cannot start without a Secret or key that only the promotion would add. Add it in one release, and use it in the next.',
+  ),
   'application-other-namespace': defineErrorRule(
     'invalid-config',
     'An object in `apply` or `migrations` names another namespace than the release has. Remove it from the object, or remove the input `namespace`.',
@@ -48,6 +104,22 @@ export const APPLICATION_CATALOG = {
   'prune-keeps-object': defineWarningRule(
     'invalid-config',
     '`prune` keeps an object that the files no longer have, because it may hold data or kubectl would not prune its kind. Delete it by hand if it is no longer needed.',
+  ),
+  'prune-keeps-previous-config': defineNoteRule(
+    'invalid-config',
+    '`prune` keeps a ConfigMap or Secret of the previous version, so that `command: rollback` can start its pods. The next release deletes it.',
+  ),
+  'apply-keeps-fields': defineWarningRule(
+    'invalid-config',
+    'An object was applied server-side by another field manager than `kubectl`, and keeps fields that the files do not have. If the files once had them, remove them by hand.',
+  ),
+  'job-after-canary': defineNoteRule(
+    'invalid-config',
+    'A Job runs only when the release is promoted. If it migrates a database, the canary meets the old schema. To run it first, make it a `pre-upgrade` hook, or with `apply` name it in `migrations`.',
+  ),
+  'job-hook-not-run': defineWarningRule(
+    'invalid-config',
+    'A Job in `apply` is a hook for an event such as `test`, `pre-delete` or `SyncFail`, so the action does not run it. Run it in a step of its own, or make it a `PostSync` hook.',
   ),
   'application-kind-unknown': defineErrorRule(
     'refused-by-cluster',
@@ -76,6 +148,10 @@ export const APPLICATION_CATALOG = {
   'rollback-no-helm-revision': defineErrorRule(
     'nothing-to-roll-back',
     'The Helm release has no earlier successful revision. Release the earlier version with `command: run`.',
+  ),
+  'rollback-restores-nothing': defineErrorRule(
+    'nothing-to-roll-back',
+    'The last release changed only what a rollback cannot undo, such as a Secret or a new object. Release the earlier commit with `command: run`.',
   ),
   'rollback-incomplete': defineWarningRule(
     'nothing-to-roll-back',

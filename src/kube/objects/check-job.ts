@@ -1,4 +1,5 @@
 import type { JobCheck } from '../../model/checks.ts';
+import { getStateOwner } from '../../model/group.ts';
 import type { Target } from '../../model/plan.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -117,7 +118,7 @@ export const buildCheckJobCreateRequest = (
   const owner = {
     apiVersion: CONFIG_MAP.apiVersion,
     kind: CONFIG_MAP.kind,
-    name: buildStateObjectName(target.deployment),
+    name: buildStateObjectName(getStateOwner(target)),
     uid: stateUid,
   };
   const job = {

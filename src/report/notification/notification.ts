@@ -1,3 +1,4 @@
+import { getStateOwner } from '../../model/group.ts';
 import { type Notification, type ReleaseEvent, type ReleaseFacts, toPlainTextLine } from '../../model/notification.ts';
 import type { FirstRelease, RunOutcome } from '../../model/outcome.ts';
 import type { RunInfo } from '../../model/plan.ts';
@@ -158,6 +159,7 @@ const RUNNING_FACTS = { status: 'running', reasonCode: null, reason: null } as c
 
 const buildRolloutNotificationFields = (rollout: Rollout): ReleaseFacts => ({
   ...buildReleaseNotificationFields({ kind: 'finished', rollout }, rollout.plan.run),
+  deployment: getStateOwner(rollout.plan.target),
   ...(isTerminalPhase(rollout.phase) ? {} : RUNNING_FACTS),
 });
 

@@ -32,7 +32,7 @@ export const handleRolloutCommand = (rollout: Rollout, command: RolloutCommand, 
  * True if the command has already been handled. A hand-written command has no id, so the same text counts as a new
  * command once the earlier annotation has been removed.
  */
-const isCommandRecorded = ({ asked }: Rollout, { id, raw }: RolloutCommand): boolean =>
+export const isCommandRecorded = ({ asked }: Rollout, { id, raw }: RolloutCommand): boolean =>
   asked.some((recorded) => (id === null ? recorded.raw === raw && !recorded.acknowledged : recorded.id === id));
 
 /** Returns why a command cannot be applied in the rollout's current state, or null if it can. */

@@ -56,7 +56,23 @@ export const applyRolloutEvent = (
   event: RolloutEvent,
   recorded: Rollout = recordRolloutEvent(rollout, event),
 ): Rollout => {
-  if (isTerminalPhase(rollout.phase) || isStaleEvent(rollout, event)) return rollout;
+  if (isIgnoredEvent(rollout, event)) return rollout;
+  let current = handleRolloutEvent(rollout, event, recorded);
+  let next = makeNextStateTransition(current, event.now);
+  while (next !== current) {
+    current = next;
+    next = makeNextStateTransition(current, event.now);
+  }
+  return withWaitsAndEffects(current, event.now);
+};
+
+/** Records an event, and carries out a command or a cancellation. It does not advance to the next stage. */
+export const handleRolloutEvent = (
+  rollout: Rollout,
+  event: RolloutEvent,
+  recorded: Rollout = recordRolloutEvent(rollout, event),
+): Rollout => {
+  if (isIgnoredEvent(rollout, event)) return rollout;
   const { now } = event;
   let current = recorded;
   if (event.kind === 'lock-lost') {
@@ -69,18 +85,16 @@ export const applyRolloutEvent = (
   current = advanceStepClock(current, now);
   if (event.kind === 'cancel-requested') current = handleCancellation(current, now);
   if (event.kind === 'commanded') current = handleRolloutCommand(current, event.command, now);
-  current = updateStepRecord(current, now);
-
-  let next = makeNextStateTransition(current, now);
-  while (next !== current) {
-    current = next;
-    next = makeNextStateTransition(current, now);
-  }
-  return withDueEffects({ ...current, waits: listActiveWaits(current, now) }, now);
+  // The result is always a new object, by which a group recognises the members that need their effects updated.
+  return { ...updateStepRecord(current, now) };
 };
 
-const isStaleEvent = (rollout: Rollout, event: RolloutEvent): boolean =>
-  'effect' in event && !rollout.open.some(({ id }) => id === event.effect);
+export const withWaitsAndEffects = (rollout: Rollout, now: Ms): Rollout =>
+  withDueEffects({ ...rollout, waits: listActiveWaits(rollout, now) }, now);
+
+/** True if the rollout has ended, or if the event is the late result of an effect that was dropped. */
+const isIgnoredEvent = (rollout: Rollout, event: RolloutEvent): boolean =>
+  isTerminalPhase(rollout.phase) || ('effect' in event && !rollout.open.some(({ id }) => id === event.effect));
 
 /**
  * Adds a warning if stable has no ready pod and the router needs one. An outage that ends before the rollout does would
@@ -97,7 +111,7 @@ const withStableOutageWarning = (rollout: Rollout): Rollout => {
  * Makes at most one transition, such as handling a failure or entering the next stage. Returns the same object if
  * nothing changes, which ends the loop in `applyRolloutEvent`.
  */
-const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
+export const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   const definition = findStageDefinition(rollout);
   if (definition === null || isTerminalPhase(rollout.phase)) return rollout;
   const failover = findFailoverDuringStableWait(rollout);

@@ -36,8 +36,7 @@ const describeTrafficShift = ({ traffic: { wanted }, plan: { target } }: Rollout
 };
 
 const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
-  'yield-traffic': () =>
-    'The chart has the route or the autoscaler, so all traffic returns to stable before Helm runs. Users get the old version until its pods are replaced',
+  'hand-over-route': () => 'Stable has the new version and all traffic. Restoring the original route for Helm',
   claim: ({ plan }) => `Annotating the objects of ${plan.target.namespace}/${plan.target.deployment} for this rollout`,
   'canary-service': ({ plan }) => `Creating Service ${plan.target.canaryService}`,
   pin: ({ plan }) => `Pinning traffic to ${plan.target.succeeds?.stable}`,

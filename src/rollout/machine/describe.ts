@@ -1,5 +1,6 @@
 import { describeCheckKind } from '../../model/checks.ts';
 import type { RolloutCommand } from '../../model/command.ts';
+import { isWaitingForGroup } from '../../model/group.ts';
 import type { JournalEntry } from '../../model/journal.ts';
 import type { MetricState, Rollout, RolloutEvent } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
@@ -85,6 +86,7 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
   const { stage, paused, plan, step } = rollout;
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
   if (isAwaitingApproval(rollout)) return 'waiting for approval';
+  if (isWaitingForGroup(rollout)) return 'waiting for the other Deployments';
   const intervalMs = plan.steps[step]?.intervalMs ?? 0;
   if (hasStageFlag(stage, 'holdsStep') && stage.heldMs < intervalMs)
     return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;

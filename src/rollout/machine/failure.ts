@@ -251,7 +251,8 @@ const getStageTimeoutMs = (rollout: Rollout, definition: StageDefinition): Ms =>
  * late gets the full timeout to take effect.
  */
 const getStageTimeoutStart = (rollout: Rollout): Ms => {
-  const { since, write } = rollout.stage;
+  const { write, waitedForGroupAt } = rollout.stage;
+  const since = waitedForGroupAt ?? rollout.stage.since;
   return shouldWaitOutApiOutage(rollout) && write.kind === 'done' ? Math.max(since, write.at) : since;
 };
 

@@ -15,7 +15,7 @@ import type {
   Timings,
 } from '../../model/plan.ts';
 import { toReplicaSteps } from '../../model/pod-share.ts';
-import { isCanaryAnalysedAtFullLoad, isRouteOwnedByHelm } from '../../model/serving.ts';
+import { isCanaryAnalysedAtFullLoad } from '../../model/serving.ts';
 import {
   type AnalysisSpec,
   hasRelativeThreshold,
@@ -338,7 +338,6 @@ export const estimateMinRolloutDuration = (plan: Plan): Ms => {
     (total, _, index) => total + computeMinStepDuration(plan, index),
     getLoadStageDurationMs(plan),
   );
-  const returnsTraffic = plan.abilities.allTraffic && !isRouteOwnedByHelm(plan);
-  const laterStages = (returnsTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
+  const laterStages = (plan.abilities.allTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
   return stepsMs + plan.timings.standMs + laterStages * computeMinStepDuration(plan, 'return');
 };

@@ -1,5 +1,6 @@
 // Decides when the cluster is polled, and how much of it is read.
 
+import { isWaitingForGroup } from '../../model/group.ts';
 import type { Effect, Rollout } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
@@ -20,6 +21,7 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
   const { stage } = rollout;
   if (needsEndpointSlicePollForBackendError(rollout)) return 200;
   if (hasSuspectedCounterReset(rollout)) return 1_000;
+  if (isWaitingForGroup(rollout)) return rollout.plan.timings.observeMs;
   if (stage.name === 'settle' || isRouteChangeSettling(rollout, now))
     return getPollIntervalWhileRouteSettlesMs(rollout);
   if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))

@@ -72,7 +72,7 @@ const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observa
 const finishPromotion = (rollout: Rollout, now: Ms): Rollout =>
   enterStageByName({ ...rollout, paused: null, reason: null }, 'stable-ready', now);
 
-const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
+export const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
   enterStageByName({ ...rollout, reason, paused: null, undoes: true }, 'revert-stable', now);
 
 /**

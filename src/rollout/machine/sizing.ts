@@ -44,7 +44,9 @@ const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout,
 };
 
 const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>
-  (phase === 'progressing' || phase === 'promoting') && !hasStageFlag(stage, 'isCleanup');
+  (phase === 'progressing' || phase === 'promoting') &&
+  !hasStageFlag(stage, 'isCleanup') &&
+  !hasStageFlag(stage, 'isHelmHandover');
 
 const pinAutoscalerMinimum = (target: Target, replicas: number): PinnedAutoscaler | null => {
   const field = findPinnedMinReplicas(target);

@@ -37,7 +37,8 @@ export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollo
  * write has ended.
  */
 export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
-  const isAbort = ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
+  const followsOtherDeployment = reason.deployment !== undefined;
+  const isAbort = followsOtherDeployment || ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
   if (isStableUnableToTakeTraffic(rollout, rollout.observation))
     return enterTerminalPhase(rollout, 'halted', withCanaryKeepsServingNote(rollout, reason), now);
   const withClosedStep = updateStepRecord(rollout, now, isAbort ? 'aborted' : 'failed');

@@ -12,7 +12,7 @@ const getTaskLogGroup = ({ phase }: Rollout): string => {
  * Returns null if there are none or all are done, in which case the write itself follows.
  */
 export const runApplicationTasks = async (
-  { application, clock, log }: ReconcileContext,
+  { application, clock, log, memberPlans }: ReconcileContext,
   rollout: Rollout,
   intent: WriteIntent,
   isWanted: () => boolean,
@@ -24,6 +24,7 @@ export const runApplicationTasks = async (
   const group = getTaskLogGroup(rollout);
   return application.advance(rollout, step, {
     isWanted,
+    members: memberPlans,
     log: (text) => log({ at: clock.now(), group, level: 'info', text }),
   });
 };

@@ -1,8 +1,12 @@
+import type { Finding } from '../../findings/finding.ts';
 import { createRolloutFencingTokens, type FencingGuard } from '../../kube/objects/fencing-tokens.ts';
+import type { Permission } from '../../kube/objects/objects.ts';
 import type { JobCheck } from '../../model/checks.ts';
+import { prefixWithDeployment } from '../../model/group.ts';
 import type { JournalEntry } from '../../model/journal.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Rollout } from '../../model/rollout.ts';
+import type { ControlSpec, Spec } from '../../model/spec.ts';
 import type { ApplicationDriver } from '../../ports/application.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Cluster } from '../../ports/cluster.ts';
@@ -44,6 +48,10 @@ export interface ReconcileContext
   readonly store: StateStore;
   readonly router: TrafficRouter;
   readonly guard: FencingGuard;
+  /** In a release of several Deployments, the context of each member, by its Deployment. */
+  readonly members?: ReadonlyMap<string, ReconcileContext>;
+  /** In a member's context, the plans of all members. */
+  readonly memberPlans?: readonly Plan[];
 }
 
 /**
@@ -81,7 +89,20 @@ export interface JobDependencies extends RouteSupport {
   /** Receives the rollout's state after every event. */
   readonly watch?: ((rollout: Rollout) => void) | undefined;
   readonly notifier?: Notifier | null;
+  /** Returns the settings of one Deployment in a release of several, or null if this job's are invalid for it. */
+  readonly findMemberSettings?: (deployment: string) => MemberSettings | null;
 }
+
+/** The configuration of one Deployment, with its overrides from `services`, and the adapters that depend on it. */
+export interface MemberSettings {
+  readonly spec: Spec | ControlSpec;
+  readonly adapters: Pick<JobDependencies, 'source' | 'watchdog' | 'jobs' | 'load' | 'readsLogs'>;
+  readonly sourcePermissions: readonly Permission[];
+  readonly sourceNotices: readonly Finding[];
+}
+
+export const getMemberContext = (context: ReconcileContext, { plan }: Rollout): ReconcileContext =>
+  context.members?.get(plan.target.deployment) ?? context;
 
 /** Returns the workload adapter that a plan was made with, or null if this version of the action lacks it. */
 export const findWorkloadAdapter = (
@@ -113,3 +134,36 @@ export const createReconcileContext = (
   log: dependencies.log,
   cancelled: dependencies.cancelled,
 });
+
+const createContextForPlan = (
+  dependencies: JobDependencies & { readonly store: StateStore },
+  plan: Plan,
+  token: string,
+): ReconcileContext | null => {
+  const router = dependencies.routers.find(({ name }) => name === plan.target.router);
+  if (router === undefined || findWorkloadAdapter(dependencies, plan) === null) return null;
+  return createReconcileContext(dependencies, dependencies.store, plan, router, token);
+};
+
+/** Builds the context from the adapters that the plan names. Returns null if this version of the action lacks them. */
+export const createContextForRollout = (
+  dependencies: JobDependencies & { readonly store: StateStore },
+  rollout: Rollout,
+  token: string,
+): ReconcileContext | null => {
+  const context = createContextForPlan(dependencies, rollout.plan, token);
+  if (context === null || rollout.members === undefined) return context;
+  const members = new Map<string, ReconcileContext>();
+  const memberPlans = rollout.members.map(({ plan }) => plan);
+  for (const plan of memberPlans) {
+    const { deployment } = plan.target;
+    const adapters = dependencies.findMemberSettings?.(deployment)?.adapters;
+    // The members' lines interleave, so they share one log group.
+    const log = (entry: JournalEntry): void =>
+      dependencies.log({ ...entry, group: 'Rollout', text: prefixWithDeployment(entry.text, deployment) });
+    const memberContext = createContextForPlan({ ...dependencies, ...adapters, log }, plan, token);
+    if (memberContext === null) return null;
+    members.set(deployment, { ...memberContext, memberPlans });
+  }
+  return { ...context, members };
+};

@@ -15,6 +15,7 @@ import {
   type RequestedCheck,
   type WorkflowOutcome,
 } from '../../model/checks.ts';
+import { getStateOwner } from '../../model/group.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Effect, Rollout } from '../../model/rollout.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
@@ -53,7 +54,7 @@ const startJobCheck = async (
   if (check === undefined)
     return { kind: 'unasked', why: `this job does not have its manifest. ${MISSING_MANIFEST_ADVICE}`, final: true };
   const state = await cluster.read(
-    createObjectRef(CONFIG_MAP, target.namespace, buildStateObjectName(target.deployment)),
+    createObjectRef(CONFIG_MAP, target.namespace, buildStateObjectName(getStateOwner(target))),
     signal,
   );
   if (state.kind !== 'ok') return toCheckErrorOutcome(state);

@@ -12,6 +12,7 @@ import {
 } from '../../model/load.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Sample } from '../../model/sample.ts';
+import { toCanaryPodPort } from '../../model/service-ports.ts';
 import type { LoadTarget } from '../../ports/load-sender.ts';
 import { type Ms, ok, problem, type Result, type VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
@@ -102,13 +103,13 @@ const listVersionPods = (
 
 /** Returns the pod or URL that a generated request is sent to, or null if the pod lacks the named port. */
 export const findLoadTarget = (
-  { preview, namespace }: Plan['target'],
+  { preview, namespace, application }: Plan['target'],
   port: string,
   version: VersionRole,
   pod: KubeObject | undefined,
 ): LoadTarget | null => {
   if (pod === undefined) return { kind: 'url', cohort: version === 'canary' ? (preview?.cohort ?? null) : null };
-  const portNumber = resolvePodPort(pod, port);
+  const portNumber = resolvePodPort(pod, version === 'canary' ? toCanaryPodPort(port, application?.portChanges) : port);
   return portNumber === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: portNumber };
 };
 

@@ -1,17 +1,18 @@
 import type { RolloutCommand } from '../../model/command.ts';
-import type { Effect, Rollout, RolloutEvent } from '../../model/rollout.ts';
+import { listMembers } from '../../model/group.ts';
+import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
 import { createMailbox } from '../../util/mailbox.ts';
-import { applyRolloutEvent } from '../machine/decide.ts';
+import type { MemberEvent } from '../machine/group/decide.ts';
+import { applyMemberEvent } from '../machine/group/decide.ts';
+import { combineMembers } from '../machine/group/view.ts';
 import { recordRolloutEvent } from '../machine/record.ts';
 import { isTerminalPhase } from '../machine/stage.ts';
 import type { ReconcileContext } from './context.ts';
+import { getMemberContext } from './context.ts';
+import type { EffectRunner } from './effect-runner.ts';
+import { startEffectRunner } from './effect-runner.ts';
 import { checkLockAfterSuspension, renewLeaseUntilAborted } from './lease.ts';
-import { createLoadGenerator } from './load.ts';
-import { EMPTY_CACHE } from './observe.ts';
-import { createProgressLogger } from './progress-log.ts';
-import { type LoopState, runEffectSafely } from './run-effect.ts';
-import { watchCanaryReadyPods } from './watch-canary.ts';
-import { superviseWatchdog } from './watchdog.ts';
+import { withSharedSaves } from './shared-save.ts';
 
 /**
  * Runs the state machine until the rollout is in a terminal phase, and yields the rollout after every event. The loop
@@ -25,82 +26,57 @@ export async function* runReconcileLoop(
   initialEvents: readonly RolloutEvent[] = [],
 ): AsyncGenerator<Rollout> {
   const { clock } = context;
-  const events = createMailbox<RolloutEvent>();
-  const running: RunningEffects = new Map();
+  const events = createMailbox<MemberEvent>();
+  const broadcast = (event: RolloutEvent): void => events.push({ event });
   const stopLoop = new AbortController();
-  const load = createLoadGenerator(context, initialRollout.plan, stopLoop.signal);
-  const loopState: LoopState = { cache: EMPTY_CACHE, open: [], writtenSplits: null, load };
   let rollout = initialRollout;
   let lastEventAt = clock.now();
-  const logEvent = createProgressLogger(context.log, lastEventAt);
 
-  const onCancel = (): void => {
-    events.push({ kind: 'cancel-requested', now: clock.now(), wayBackSent: false });
-  };
+  const onCancel = (): void => broadcast({ kind: 'cancel-requested', now: clock.now(), wayBackSent: false });
   context.cancelled.addEventListener('abort', onCancel, { once: true });
   if (context.cancelled.aborted) onCancel();
   const background = [
-    renewLeaseUntilAborted(context, stopLoop.signal, (how) =>
-      events.push({ kind: 'lock-lost', now: clock.now(), how }),
-    ),
-    watchCommands(context, stopLoop.signal, (command) => events.push({ kind: 'commanded', now: clock.now(), command })),
-    watchCanaryReadyPods(context, initialRollout.plan.target, stopLoop.signal, () =>
-      events.push({ kind: 'pods-lost', now: clock.now() }),
-    ),
-    superviseWatchdog(
-      context,
-      () => rollout,
-      stopLoop.signal,
-      (text) => context.log({ at: clock.now(), group: 'Watchdog', level: 'warning', text }),
-    ),
+    renewLeaseUntilAborted(context, stopLoop.signal, (how) => broadcast({ kind: 'lock-lost', now: clock.now(), how })),
+    watchCommands(context, stopLoop.signal, (command) => broadcast({ kind: 'commanded', now: clock.now(), command })),
   ];
-  for (const event of initialEvents) events.push(event);
-  events.push({ kind: 'started', now: clock.now() });
+  const store = rollout.members === undefined ? context.store : withSharedSaves(context.store, () => rollout);
+  const runners = listMembers(rollout).map((member, index) =>
+    startEffectRunner({ ...getMemberContext(context, member), store }, member, (event) =>
+      events.push(event.kind === 'lock-lost' ? { event } : { member: index, event }),
+    ),
+  );
+  for (const event of initialEvents) broadcast(event);
+  broadcast({ kind: 'started', now: clock.now() });
   try {
     while (!isTerminalPhase(rollout.phase)) {
-      const next = await events.next();
+      let next = await events.next();
       const lossReason = await checkLockAfterSuspension(context, lastEventAt);
       lastEventAt = clock.now();
-      const event: RolloutEvent = lossReason === null ? next : { kind: 'lock-lost', now: lastEventAt, how: lossReason };
-      const before = rollout;
-      const recorded = recordRolloutEvent(before, event);
-      rollout = applyRolloutEvent(before, event, recorded);
-      // The late result of a read or timer that was aborted changes nothing, and is not logged.
-      if (rollout !== before) logEvent(before, event, rollout, recorded);
-      loopState.open = rollout.open;
-      abortClosedEffects(running, rollout.open);
-      for (const effect of rollout.open.filter(({ id }) => !running.has(id))) {
-        const stop = new AbortController();
-        running.set(effect.id, stop);
-        void runEffectSafely(context, rollout, effect, loopState, stop.signal).then((resultEvent) => {
-          if (running.has(effect.id)) running.set(effect.id, null);
-          if (resultEvent !== null) events.push(resultEvent);
-        });
-      }
+      if (lossReason !== null) next = { event: { kind: 'lock-lost', now: lastEventAt, how: lossReason } };
+      rollout = applyEventAndRunEffects(rollout, next, runners);
       yield rollout;
     }
   } finally {
     context.cancelled.removeEventListener('abort', onCancel);
     stopLoop.abort();
-    loopState.open = [];
-    for (const stop of running.values()) stop?.abort();
-    await Promise.all(background);
+    await Promise.all([...background, ...runners.map((runner) => runner.stop())]);
   }
 }
 
-/**
- * The abort controller of each effect that has started and is still open, by effect id. It is null once the effect has
- * finished.
- */
-type RunningEffects = Map<number, AbortController | null>;
-
-const abortClosedEffects = (running: RunningEffects, open: readonly Effect[]): void => {
-  const openIds = new Set(open.map(({ id }) => id));
-  for (const [id, stop] of running) {
-    if (openIds.has(id)) continue;
-    stop?.abort();
-    running.delete(id);
+const applyEventAndRunEffects = (
+  rollout: Rollout,
+  memberEvent: MemberEvent,
+  runners: readonly EffectRunner[],
+): Rollout => {
+  const { member: recipientIndex, event } = memberEvent;
+  const recipient = recipientIndex === undefined ? undefined : listMembers(rollout)[recipientIndex];
+  const recorded = recipient && recordRolloutEvent(recipient, event);
+  const members = applyMemberEvent(listMembers(rollout), memberEvent, recorded);
+  for (const [index, member] of members.entries()) {
+    if (recipientIndex === undefined || recipientIndex === index) runners[index]?.update(event, member, recorded);
+    else runners[index]?.update({ kind: 'group-changed', now: event.now }, member);
   }
+  return combineMembers(members);
 };
 
 /**

@@ -1,17 +1,21 @@
 // Runs the reconcile loop to its end, reports progress, and cleans up.
 
 import type { RequestedCheck } from '../../model/checks.ts';
+import { listMembers } from '../../model/group.ts';
 import type { RunOutcome } from '../../model/outcome.ts';
 import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { PodNote } from '../../ports/reporter.ts';
-import type { StateStore } from '../../ports/state-store.ts';
+import type { LockHolder, StateStore } from '../../ports/state-store.ts';
+import { withMessagesOfAllMembers } from '../machine/group/view.ts';
 import { getFailedCanaryExpiry } from '../machine/held-canary.ts';
 import { isApplicationReleaseIncomplete } from '../machine/phases/application.ts';
 import type { JobDependencies, ReconcileContext } from './context.ts';
+import { getMemberContext } from './context.ts';
 import { releaseLock } from './lease.ts';
 import { collectPodReport, type PodReport } from './pod-diagnostics.ts';
 import { runReconcileLoop } from './reconcile.ts';
+import { removeReservations } from './reservations.ts';
 import { removeWatchdog } from './watchdog.ts';
 
 /** How a job ended, with the states and last log lines of the pods that failed. */
@@ -28,7 +32,7 @@ export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, pods:
  * rolls back, and releases the lock at the end.
  */
 export const runRolloutToEnd = async (
-  input: Pick<JobDependencies, 'progress' | 'watch' | 'notifier'> & { readonly store: StateStore },
+  input: Pick<JobDependencies, 'progress' | 'watch' | 'notifier' | 'holder'> & { readonly store: StateStore },
   context: ReconcileContext,
   initialRollout: Rollout,
   initialEvents: readonly RolloutEvent[] = [],
@@ -44,22 +48,23 @@ export const runRolloutToEnd = async (
     initialEvents,
   )) {
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
-      finalStepPodReport ??= collectPodReport(context, next);
+      finalStepPodReport ??= collectPodReport(getMemberContext(context, next), next);
     rollout = next;
     input.watch?.(next);
     input.notifier?.onRolloutEvent(next);
-    if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(context, next);
+    if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(getMemberContext(context, next), next);
     const milestone = buildProgressReportChangeKey(next);
-    const waits = JSON.stringify(next.waits.map(({ kind }) => kind));
+    const waits = JSON.stringify(listMembers(next).map((member) => member.waits.map(({ kind }) => kind)));
     const now = context.clock.now();
     const shouldReport =
       milestone !== lastReported.milestone ||
       (waits !== lastReported.waits && now - lastReported.at >= WAIT_REPORT_INTERVAL_MS);
     if (!shouldReport) continue;
-    input.progress(next);
+    input.progress(withMessagesOfAllMembers(next));
     lastReported = { milestone, waits, at: now };
   }
-  const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), context, rollout);
+  const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), input.holder, context, rollout);
+  rollout = withMessagesOfAllMembers(rollout);
   const warnings = cleanupWarning === null ? rollout.warnings : [...rollout.warnings, cleanupWarning];
   const { pods, ...diagnostics } = (await (rollbackPodReport ?? finalStepPodReport)) ?? { pods: [] };
   return { outcome: { kind: 'finished', rollout: { ...rollout, warnings }, ...diagnostics }, pods };
@@ -96,16 +101,19 @@ const WATCHDOG_REMOVAL_TIMEOUT_MS = 20_000;
  */
 const cleanUpStateAndLock = async (
   store: StateStore,
+  holder: LockHolder,
   context: ReconcileContext,
   rollout: Rollout,
 ): Promise<string | null> => {
   // A run that has lost the lock must make no further writes.
   if (rollout.reason?.code === 'lock-lost') return null;
   const isOpen = (rollout.phase === 'halted' && !isApplicationReleaseIncomplete(rollout)) || rollout.phase === 'left';
-  if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(WATCHDOG_REMOVAL_TIMEOUT_MS));
-  const error = await releaseLock(
-    { ...context, store },
-    isOpen || getFailedCanaryExpiry(rollout) !== null ? rollout : 'delete',
-  );
+  if (!isOpen) {
+    const signal = AbortSignal.timeout(WATCHDOG_REMOVAL_TIMEOUT_MS);
+    for (const { plan } of listMembers(rollout)) await removeWatchdog(context, plan, signal);
+  }
+  const keepsState = isOpen || getFailedCanaryExpiry(rollout) !== null;
+  if (!keepsState) await removeReservations({ ...context, store, holder }, rollout.plan.target.group ?? []);
+  const error = await releaseLock({ ...context, store }, keepsState ? rollout : 'delete');
   return error === null ? null : `Could not clean up the state ConfigMap and the Lease: ${error}`;
 };

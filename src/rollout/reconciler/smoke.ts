@@ -3,6 +3,7 @@ import type { KubeObject, ObjectCache, ObjectRef } from '../../kube/objects/obje
 import { listPodPorts } from '../../kube/objects/pod-ports.ts';
 import type { SmokeOutcome } from '../../model/checks.ts';
 import type { Plan, PlannedCheck } from '../../model/plan.ts';
+import { toCanaryPodPort } from '../../model/service-ports.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { VersionRole } from '../../util/units.ts';
@@ -35,8 +36,10 @@ export const runSmokeTests = async (
   );
   if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${version} pod is ready` };
   const readableRef = workload.getCanaryRef(target);
+  const portChanges = version === 'canary' ? target.application?.portChanges : [];
+  const checks = smoke.map((check) => ({ ...check, port: toCanaryPodPort(check.port, portChanges) }));
   const outcomes = await Promise.all(
-    smoke.map((check) => runSmokeTestWithRetries({ ...context, readableRef }, check, pods, signal)),
+    checks.map((check) => runSmokeTestWithRetries({ ...context, readableRef }, check, pods, signal)),
   );
   return outcomes.find(({ kind }) => kind === 'failed') ?? outcomes.find(({ kind }) => kind === 'unasked') ?? PASSED;
 };

@@ -1,15 +1,18 @@
+import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import type { RolloutCommand } from '../../model/command.ts';
+import { getStateOwner, listMembers } from '../../model/group.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Observation, Rollout, RolloutEvent } from '../../model/rollout.ts';
 import type { Until } from '../../model/spec.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
+import { combineMembers } from '../machine/group/view.ts';
 import type { Failover } from '../machine/phases/failover.ts';
 import { reopenSavedRollout } from '../machine/reopen.ts';
 import { isTerminalPhase } from '../machine/stage.ts';
 import { isStableUnableToTakeTraffic, startFailover } from '../machine/transitions.ts';
-import { createReconcileContext, findWorkloadAdapter, type JobDependencies, type ReconcileContext } from './context.ts';
+import { getMemberContext, type JobDependencies, type ReconcileContext } from './context.ts';
 import { isLockStillValid, releaseLock } from './lease.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from './observe.ts';
 import { retryUntilOk } from './retry.ts';
@@ -39,7 +42,7 @@ export interface TakeoverOptions {
    * The stage that moves all traffic to the only version with ready pods. It is set if a halted rollout is reopened
    * only for that.
    */
-  readonly failover?: { readonly stage: Failover; readonly arms: VersionStatuses };
+  readonly failover?: { readonly deployment: string; readonly stage: Failover; readonly arms: VersionStatuses };
 }
 
 export interface LockHeldResult {
@@ -95,6 +98,10 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
     await releaseLockOnce('delete');
     return { kind: 'none' };
   }
+  if (saved.kind === 'reserved') {
+    await releaseLockOnce('keep');
+    return { kind: 'held', by: `the release of ${saved.owner}`, runUrl: null, since: null, step: null };
+  }
   if (saved.kind === 'unreadable') {
     await releaseLockOnce('keep');
     return { kind: 'failed', why: `The state of an earlier rollout is unusable: ${saved.why}`, canRetry: false };
@@ -106,13 +113,14 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
     return { kind: 'declined', why: decision.declined };
   }
   const context = connect(input, rollout, acquired.token);
-  if (context === null || (isTerminalPhase(rollout.phase) && rollout.reopensAs === null)) {
+  if (context === null || hasEndedForGood(rollout)) {
     await releaseLockOnce('keep');
     return { kind: 'failed', why: describeUnusableRollout(rollout), canRetry: false };
   }
-  if (await wouldRollBackToMissingStable(context, rollout, decision)) {
+  for (const member of listMembers(rollout)) {
+    if (!(await wouldRollBackToMissingStable(context, member, decision))) continue;
     await releaseLockOnce('keep');
-    return { kind: 'declined', why: describeMissingStable(rollout) };
+    return { kind: 'declined', why: describeMissingStable(member) };
   }
   const result = await reopenAndClaimRollout(context, rollout, decision);
   if (result.ok) return result.value;
@@ -151,20 +159,6 @@ const wouldRollBackToMissingStable = async (
 const describeMissingStable = ({ plan: { target } }: Rollout): string =>
   `Deployment ${target.deployment} has no pods to take the traffic, so the canary keeps serving. Restore stable, then run \`command: abort\``;
 
-/**
- * Builds the context from the adapters that the saved plan names. Returns null if this version of the action lacks
- * them.
- */
-export const createContextForSavedRollout = (
-  dependencies: JobDependencies & { readonly store: StateStore },
-  { plan }: Rollout,
-  token: string,
-): ReconcileContext | null => {
-  const router = dependencies.routers.find(({ name }) => name === plan.target.router);
-  if (router === undefined || findWorkloadAdapter(dependencies, plan) === null) return null;
-  return createReconcileContext(dependencies, dependencies.store, plan, router, token);
-};
-
 const reopenAndClaimRollout = async (
   context: ReconcileContext,
   saved: Rollout,
@@ -176,19 +170,26 @@ const reopenAndClaimRollout = async (
   const commands: RolloutCommand[] = [];
   if (pending?.kind === 'ok' && pending.value !== null) commands.push(pending.value);
   if (options.command != null) commands.push(options.command);
-  const rollout = applyTakeoverOptions(saved, options, clock.now());
-  const claim = await takeOwnershipOfRolloutObjects(context, rollout);
-  if (!claim.ok) return claim;
+  const members = listMembers(saved).map((member) => applyTakeoverOptions(member, options, clock.now()));
+  for (const member of members.filter(({ phase }) => !isTerminalPhase(phase))) {
+    const claim = await takeOwnershipOfRolloutObjects(getMemberContext(context, member), member);
+    if (!claim.ok) return claim;
+  }
+  const rollout = combineMembers(members);
   const now = clock.now();
   const first = commands.map((command): RolloutEvent => ({ kind: 'commanded', now, command }));
   return ok({ kind: 'taken', context, rollout, first });
 };
+
+const hasEndedForGood = ({ phase, reopensAs }: Rollout): boolean => isTerminalPhase(phase) && reopensAs === null;
 
 const applyTakeoverOptions = (
   saved: Rollout,
   { why, checks = false, until, pausedBy, failover }: TakeoverOptions,
   now: Ms,
 ): Rollout => {
+  const isFailoverOfOtherMember = failover !== undefined && failover.deployment !== saved.plan.target.deployment;
+  if (hasEndedForGood(saved) || isFailoverOfOtherMember) return saved;
   const reopenedRollout = reopenSavedRollout(saved, why, now);
   const paused = reopenedRollout.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
   const rollout = { ...reopenedRollout, checks, paused };
@@ -229,7 +230,7 @@ const takeOwnershipOfRolloutObjects = async (
 
 const describeUnusableRollout = ({ phase, plan }: Rollout): string =>
   isTerminalPhase(phase)
-    ? `An earlier rollout ended (${phase}) and left its state behind. Delete ConfigMap canary-rollout-${plan.target.deployment}`
+    ? `An earlier rollout ended (${phase}) and left its state behind. Delete ConfigMap ${buildStateObjectName(getStateOwner(plan.target))}`
     : 'An earlier rollout uses a router that this version of the action does not support';
 
 // The status of stable and the canary, as read without the lock for a rollout that no run controls.

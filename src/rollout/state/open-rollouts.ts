@@ -2,7 +2,8 @@ import { CONFIG_MAP, createListRef, type KubeObject, LEASE } from '../../kube/ob
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { OpenRollout } from '../../ports/state-store.ts';
-import { isRecord, parseJson } from '../../util/shape.ts';
+import type { UnknownRecord } from '../../util/shape.ts';
+import { asRecord, asString, parseJson } from '../../util/shape.ts';
 import { STATE_LABELS } from './lock.ts';
 
 const STATE_NAME_PREFIX = buildStateObjectName('');
@@ -67,19 +68,18 @@ const compareByNamespaceAndName = (a: OpenRollout, b: OpenRollout): number => {
 const toOpenRollout = (configMap: KubeObject, listedNamespace: string | null): OpenRollout | null => {
   const { name, namespace = listedNamespace ?? '' } = configMap.metadata;
   if (!name.startsWith(STATE_NAME_PREFIX) || !OBJECT_NAME_PATTERN.test(namespace)) return null;
-  const savedName = readDeploymentNameFromState(configMap);
+  const state = asRecord(parseJson(asString(asRecord(configMap['data'])['state']) ?? ''));
+  const savedName = readDeploymentNameFromState(state);
   // The Deployment name in the saved state is used only if it matches the ConfigMap's name. Otherwise one Deployment's
   // state could direct `sweep` to another Deployment.
   const deployment =
     savedName !== null && buildStateObjectName(savedName) === name ? savedName : name.slice(STATE_NAME_PREFIX.length);
-  return OBJECT_NAME_PATTERN.test(deployment) ? { namespace, deployment } : null;
+  if (!OBJECT_NAME_PATTERN.test(deployment)) return null;
+  return { namespace, deployment, ...(state['owner'] !== undefined && { isReservation: true }) };
 };
 
 /** Reads the Deployment's name from the saved state. The ConfigMap's own name may contain only a shortened form. */
-const readDeploymentNameFromState = ({ data }: KubeObject): string | null => {
-  const state = isRecord(data) && typeof data['state'] === 'string' ? parseJson(data['state']) : null;
-  const plan = isRecord(state) ? state['plan'] : null;
-  const target = isRecord(plan) ? plan['target'] : null;
-  const deployment = isRecord(target) ? target['deployment'] : null;
+const readDeploymentNameFromState = (state: UnknownRecord): string | null => {
+  const deployment = state['deployment'] ?? asRecord(asRecord(state['plan'])['target'])['deployment'];
   return typeof deployment === 'string' && OBJECT_NAME_PATTERN.test(deployment) ? deployment : null;
 };

@@ -5,12 +5,15 @@ import { canRouteAcrossNamespaces } from '../../kube/objects/cross-namespace.ts'
 import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { formatObjectRef, getApiGroup, SERVICE } from '../../kube/objects/objects.ts';
+import { getStateOwner, listNamedDeployments } from '../../model/group.ts';
 import { type EvidenceStream, type MetricState, type Rollout, rolloutSchema } from '../../model/rollout.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
 import { asRecord, parseJson } from '../../util/shape.ts';
 
 /** The size limit of the saved state, which is half of a ConfigMap's limit. */
 export const MAX_STATE_BYTES = 512 * 1024;
+
+type ParsedRollout = Exclude<SavedRollout, { kind: 'reserved' }>;
 
 /** The limits that a saved state must stay within, in addition to its schema, to be accepted for this Deployment. */
 export interface StateBounds {
@@ -101,7 +104,7 @@ const keepNewestCommands = (commands: Rollout['asked']): Rollout['asked'] => {
  * Parses a saved state, which anyone with write access to the ConfigMap may have written. The whole state is rejected
  * if it does not match the schema, or refers to objects that this rollout may not touch.
  */
-export const deserialiseRollout = (text: string | undefined, bounds: StateBounds): SavedRollout => {
+export const deserialiseRollout = (text: string | undefined, bounds: StateBounds): ParsedRollout => {
   if (text === undefined || text === '') return buildUnreadableStateResult('the ConfigMap has no state');
   if (Buffer.byteLength(text) > MAX_STATE_BYTES) return buildUnreadableStateResult('the state exceeds the size limit');
   const content = parseJson(text);
@@ -134,7 +137,7 @@ const parseRolloutState = (content: object): ReturnType<typeof rolloutSchema.saf
   }
 };
 
-const buildUnreadableStateResult = (why: string): SavedRollout => ({ kind: 'unreadable', why });
+const buildUnreadableStateResult = (why: string): ParsedRollout => ({ kind: 'unreadable', why });
 
 /**
  * Returns a message if the state refers to objects that this rollout may not touch, or does not match its own plan.
@@ -142,7 +145,11 @@ const buildUnreadableStateResult = (why: string): SavedRollout => ({ kind: 'unre
  */
 const findWhySavedStateIsNotAllowed = ({ plan, step, metrics }: Rollout, bounds: StateBounds): string | null => {
   const { target } = plan;
-  if (target.namespace !== bounds.namespace || target.deployment !== bounds.deployment) {
+  if (
+    target.namespace !== bounds.namespace ||
+    getStateOwner(target) !== bounds.deployment ||
+    !listNamedDeployments(target).includes(target.deployment)
+  ) {
     return `the state belongs to ${target.namespace}/${target.deployment}`;
   }
   const routeKinds = target.selectors === undefined ? bounds.routeKinds : [SERVICE];

@@ -30,13 +30,8 @@ import {
   type LockClaim,
   STATE_LABELS,
 } from './lock.ts';
-import {
-  describeRolloutPosition,
-  deserialiseRollout,
-  MAX_STATE_BYTES,
-  type StateBounds,
-  serialiseRollout,
-} from './saved-rollout.ts';
+import { deserialiseState, serialiseReservation, serialiseState } from './saved-group.ts';
+import { describeRolloutPosition, MAX_STATE_BYTES, type StateBounds } from './saved-rollout.ts';
 
 export interface StateStoreOptions {
   readonly cluster: Cluster;
@@ -56,15 +51,7 @@ export interface StateStoreOptions {
  */
 export const createStateStore = (options: StateStoreOptions): StateStore => {
   const { cluster, namespace, deployment, clock, routeKinds } = options;
-  const name = buildStateObjectName(deployment);
-  const lock = createLeaseLock(cluster, namespace, name, clock);
-  const context: StoreContext = {
-    cluster,
-    clock,
-    lock,
-    ref: createObjectRef(CONFIG_MAP, namespace, name),
-    bounds: { namespace, deployment, routeKinds },
-  };
+  const context = createStoreContext(cluster, clock, { namespace, deployment, routeKinds });
   let currentClaim: LockClaim | null = null;
   let validUntil: Ms | null = null;
   // Saves run one at a time. Concurrent ones could arrive in any order, so that an older state overwrites the final
@@ -99,6 +86,11 @@ export const createStateStore = (options: StateStoreOptions): StateStore => {
     heldUntil: () => validUntil,
     save: (rollout, signal) =>
       runAfterPreviousSave(() => runWithLock((claim) => saveRolloutState(context, claim, rollout, signal))),
+    saveReservation: (owner, signal) =>
+      runWithLock((claim) =>
+        saveConfigMapData(context, claim, { state: serialiseReservation(deployment, owner) }, signal),
+      ),
+    openOther: (other) => createStateStore({ ...options, deployment: other }),
     release: (keepState, signal) => {
       // The lock counts as released from here on, because even a request whose response is lost may have released it.
       validUntil = null;
@@ -106,6 +98,31 @@ export const createStateStore = (options: StateStoreOptions): StateStore => {
     },
     ...createCommandChannel(cluster, context.ref, clock),
   };
+};
+
+const createStoreContext = (cluster: Cluster, clock: Clock, bounds: StateBounds): StoreContext => {
+  const name = buildStateObjectName(bounds.deployment);
+  const lock = createLeaseLock(cluster, bounds.namespace, name, clock);
+  return { cluster, clock, lock, ref: createObjectRef(CONFIG_MAP, bounds.namespace, name), bounds };
+};
+
+/** Parses the state. Returns null for the reservation of a release that has ended, or whose run died before it began. */
+const parseCurrentState = async (
+  { cluster, clock, bounds }: StoreContext,
+  configMap: KubeObject | null,
+  signal: AbortSignal,
+): Promise<SavedRollout | null> => {
+  const saved = configMap && parseStateConfigMap(configMap, bounds);
+  if (saved?.kind !== 'reserved') return saved;
+  const owner = createStoreContext(cluster, clock, { ...bounds, deployment: saved.owner });
+  const lease = await owner.lock.read(signal);
+  const state = await readStateConfigMap(owner, signal);
+  if (state.kind !== 'ok' || lease.kind !== 'ok') return saved;
+  const ownerState = state.value && parseStateConfigMap(state.value, owner.bounds);
+  if (ownerState?.kind === 'unreadable') return saved;
+  if (ownerState?.kind === 'rollout')
+    return ownerState.rollout.plan.target.group?.includes(bounds.deployment) ? saved : null;
+  return lease.value !== null && getLeaseHolder(lease.value) !== null ? saved : null;
 };
 
 const toSaveResult = (renewed: LeaseRenewal | StateWriteResult): StateWriteResult => {
@@ -117,10 +134,9 @@ const loadStateAndLock = async (context: StoreContext, signal: AbortSignal): Ret
   const [state, lease] = await Promise.all([readStateConfigMap(context, signal), context.lock.read(signal)]);
   if (state.kind !== 'ok') return { kind: 'failed', problem: state };
   if (lease.kind !== 'ok') return { kind: 'failed', problem: lease };
-  if (state.value === null)
-    return { kind: 'none', lock: lease.value === null ? null : toLockHolderInfo(lease.value, null) };
-  const saved = parseStateConfigMap(state.value, context.bounds);
-  return { kind: 'open', saved, lock: lease.value === null ? null : toLockHolderInfo(lease.value, saved) };
+  const saved = await parseCurrentState(context, state.value, signal);
+  const lock = lease.value === null ? null : toLockHolderInfo(lease.value, saved);
+  return saved === null ? { kind: 'none', lock } : { kind: 'open', saved, lock };
 };
 
 const toLockHolderInfo = (
@@ -166,8 +182,7 @@ const acquireLockAndState = async (
     await releaseUnusedLock(context, claim, acquisition.isNew, signal);
     return { acquired: buildLockAcquisitionFailure(claimed.problem), sentAt: null };
   }
-  const { value } = claimed;
-  const rollout = value === null ? null : parseStateConfigMap(value, context.bounds);
+  const rollout = await parseCurrentState(context, claimed.value, signal);
   return { acquired: { kind: 'acquired', token: claim.token, rollout }, sentAt: acquisition.sentAt };
 };
 
@@ -259,7 +274,7 @@ const readStateConfigMap = async ({ cluster, ref }: StoreContext, signal: AbortS
 const parseStateConfigMap = (configMap: KubeObject, bounds: StateBounds): SavedRollout => {
   const { data } = configMap;
   const state = typeof data === 'object' && data !== null && 'state' in data ? data.state : undefined;
-  return deserialiseRollout(typeof state === 'string' ? state : undefined, bounds);
+  return deserialiseState(typeof state === 'string' ? state : undefined, bounds);
 };
 
 /**
@@ -309,13 +324,21 @@ const saveRolloutState = async (
   rollout: Rollout,
   signal: AbortSignal,
 ): Promise<StateWriteResult> => {
-  const state = serialiseRollout(rollout, claim.holder);
+  const state = serialiseState(rollout, claim.holder);
   const size = Buffer.byteLength(state);
   if (size > MAX_STATE_BYTES) {
     const message = `the state is ${size} bytes, which exceeds the limit of ${MAX_STATE_BYTES} for its ConfigMap`;
     return { kind: 'failed', problem: { kind: 'invalid', message, causes: [] } };
   }
-  const data = { state, ...buildWatchdogHoldData(rollout) };
+  return saveConfigMapData(context, claim, { state, ...buildWatchdogHoldData(rollout) }, signal);
+};
+
+const saveConfigMapData = async (
+  context: StoreContext,
+  claim: LockClaim,
+  data: ConfigMapData,
+  signal: AbortSignal,
+): Promise<StateWriteResult> => {
   const patch = buildJsonPatchRequest(context.ref, [
     { op: 'test', path: buildAnnotationPointer(LOCK_TOKEN_ANNOTATION), value: claim.token },
     { op: 'add', path: '/data', value: data },

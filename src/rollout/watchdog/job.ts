@@ -12,6 +12,7 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
+import { getStateOwner } from '../../model/group.ts';
 import type { Plan, Target } from '../../model/plan.ts';
 import type { WatchdogSpec } from '../../model/spec.ts';
 import type { WatchdogOrders } from '../../ports/watchdog.ts';
@@ -64,8 +65,8 @@ export const buildWatchdogName = (deployment: string): string =>
 export const getWatchdogJobRef = ({ namespace, deployment }: Target): ObjectRef =>
   createObjectRef(JOB, namespace, buildWatchdogName(deployment));
 
-export const getStateConfigMapRef = ({ namespace, deployment }: Target): ObjectRef =>
-  createObjectRef(CONFIG_MAP, namespace, buildStateObjectName(deployment));
+export const getStateConfigMapRef = (target: Target): ObjectRef =>
+  createObjectRef(CONFIG_MAP, target.namespace, buildStateObjectName(getStateOwner(target)));
 
 /**
  * Escapes `$` in a container's arguments and environment. Kubernetes would otherwise expand `$(NAME)`, and replace `$$`
@@ -108,7 +109,7 @@ const buildWatchdogScriptEnv = (
   afterMs: Ms,
 ): Readonly<Record<string, string>> => ({
   NAMESPACE: orders.plan.target.namespace,
-  STORE: buildStateObjectName(orders.plan.target.deployment),
+  STORE: buildStateObjectName(getStateOwner(orders.plan.target)),
   STATE: stateUid,
   ROLLOUT: orders.guard.wayBack.value,
   AFTER: String(toWholeSeconds(afterMs)),

@@ -9,6 +9,7 @@ import {
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
+import { getStateOwner } from '../../model/group.ts';
 import type { Target } from '../../model/plan.ts';
 import type { Watchdog } from '../../ports/watchdog.ts';
 import { buildWatchdogName } from './job.ts';
@@ -40,7 +41,7 @@ export const formatWatchdogRole: Watchdog['formatRole'] = ({ target, watchdog })
   if (watchdog === null) return null;
   const { namespace, deployment } = target;
   const stateRefs = [LEASE, CONFIG_MAP].map((type) =>
-    createObjectRef(type, namespace, buildStateObjectName(deployment)),
+    createObjectRef(type, namespace, buildStateObjectName(getStateOwner(target))),
   );
   const rules = [
     ...stateRefs.map((ref) => [ref, 'get'] as const),

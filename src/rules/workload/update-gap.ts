@@ -7,6 +7,7 @@ import { formatObjectRef, type KubeObject } from '../../kube/objects/objects.ts'
 import type { Plan } from '../../model/plan.ts';
 import {
   describeRouterNeedForReadyStablePod,
+  doesHelmRunLast,
   findRouterNeedForReadyStablePod,
   findWhyStableServesDuringUpdate,
   type StableTrafficCause,
@@ -92,7 +93,6 @@ const formatStrategyFixAdvice = (context: RuleContext, stable: Deployment, { fix
 const TRAFFIC_CAUSES: Readonly<Record<StableTrafficCause, string>> = {
   replicas: 'With `route: replicas`, stable serves users during its update',
   'last-step': 'With `promote-at: last-step`, stable serves users during its update',
-  helm: 'The chart has the route or the autoscaler, so all traffic returns to stable before Helm updates it',
 };
 
 /**
@@ -101,6 +101,8 @@ const TRAFFIC_CAUSES: Readonly<Record<StableTrafficCause, string>> = {
 const explainWhyStableUpdateDropsRequests = (plan: Plan): string | null => {
   const cause = findWhyStableServesDuringUpdate(plan);
   if (cause !== null) return TRAFFIC_CAUSES[cause];
+  if (doesHelmRunLast(plan))
+    return 'The chart has the route or the autoscaler, so Helm runs while stable has all traffic, and may replace its pods';
   const requirement = findRouterNeedForReadyStablePod(plan);
   return requirement === null ? null : describeRouterNeedForReadyStablePod(requirement);
 };

@@ -28,6 +28,9 @@ export const parseRenderedDocument = async (tools: Tools, text: string): Promise
   return parsed.ok ? (parsed.value[0] ?? null) : null;
 };
 
+export const buildDocumentId = ({ kind, metadata }: KubeObject, isHook: boolean): string =>
+  [isHook ? 'hook' : 'object', kind, metadata.namespace ?? '', metadata.name].join('/');
+
 const mapReleaseDocuments = (release: HelmRelease, map: (document: RenderedDocument) => string): HelmRelease => ({
   ...release,
   manifest: release.manifest
@@ -63,11 +66,7 @@ const findDifferingRenderedDocuments = async (
   for (const { text, isHook } of listReleaseDocuments(release)) {
     const object = otherTexts.has(text) ? null : await parseRenderedDocument(tools, text);
     if (object === null || !object.metadata.name) continue;
-    const { namespace, name } = object.metadata;
-    differingDocuments.set([isHook ? 'hook' : 'object', object.kind, namespace ?? '', name].join('/'), {
-      text,
-      object,
-    });
+    differingDocuments.set(buildDocumentId(object, isHook), { text, object });
   }
   return differingDocuments;
 };

@@ -2,8 +2,10 @@
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { toGoEscapedJson } from '../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
+import type { UnknownRecord } from '../../util/shape.ts';
 import { asRecord, isRecord, parseJson, toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
+import { KUBECTL_APPLY_MANAGER, withoutDroppedFields } from './managed-fields.ts';
 import { computeJsonMergePatch, threeWayMerge, withoutServerSetFields } from './merge.ts';
 
 export const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -44,8 +46,11 @@ export const withLastAppliedAnnotation = (desired: KubeObject): KubeObject => {
 };
 
 /** Returns the object as it would be after `kubectl apply`, before the API server fills in defaults. */
-export const simulateKubectlApply = (desired: KubeObject, live: KubeObject): KubeObject =>
-  threeWayMerge(readLastAppliedConfig(live) ?? {}, withLastAppliedAnnotation(desired), live);
+export const simulateKubectlApply = (desired: KubeObject, live: KubeObject): KubeObject => {
+  const lastApplied = readLastAppliedConfig(live);
+  const base = lastApplied === null ? withoutDroppedFields(live, desired, KUBECTL_APPLY_MANAGER) : live;
+  return threeWayMerge(lastApplied ?? {}, withLastAppliedAnnotation(desired), base);
+};
 
 export const buildCreateObjectRequest = (ref: ObjectRef, object: KubeObject): WriteRequest => ({
   verb: 'create',
@@ -70,3 +75,8 @@ export const buildMergePatchRequest = (
   const body = { ...patch, metadata: { ...asRecord(patch['metadata']), ...precondition } } as Json;
   return { verb: 'patch', ref, contentType: 'application/merge-patch+json', body };
 };
+
+export const withSpecFields = (object: KubeObject, fields: UnknownRecord): KubeObject => ({
+  ...object,
+  spec: { ...asRecord(object['spec']), ...fields },
+});

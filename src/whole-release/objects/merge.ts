@@ -137,6 +137,16 @@ export const threeWayMerge = (lastApplied: UnknownRecord, desired: KubeObject, l
     path: [],
   }) as KubeObject;
 
+/**
+ * Helm adds its own labels and annotations to each object, so an empty `annotations:` in a template does not remove
+ * the whole map, as it does with kubectl (`setMetadataVisitor` in Helm's pkg/action/validate.go).
+ */
+export const simulateHelmUpgrade = (installed: UnknownRecord, desired: KubeObject, live: KubeObject): KubeObject => {
+  const metadata = { ...desired.metadata };
+  for (const key of ['labels', 'annotations'] as const) if (live.metadata[key] !== undefined) metadata[key] ??= {};
+  return threeWayMerge(installed, { ...desired, metadata }, live);
+};
+
 const MERGE_KEY_NAMES: ReadonlySet<string> = new Set([...MERGE_KEYS.values(), 'port', 'containerPort']);
 
 /**

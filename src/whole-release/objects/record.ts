@@ -31,3 +31,9 @@ export const readReleaseRecord = (stable: KubeObject | null): ReleaseRecord | nu
   if (data === undefined) return null;
   return data.template === undefined || data.template === computePodTemplateDigest(stable) ? data : null;
 };
+
+/** True if stable does not exist yet, or if its first release did not complete. */
+export const isFirstReleaseDue = (stable: KubeObject | null): boolean => {
+  const record = readReleaseRecord(stable);
+  return stable === null || (record?.isFirst === true && record.isComplete !== true);
+};

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { asRecord } from '../../util/shape.ts';
+import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 
 /**
  * Moves a Secret's `stringData` into `data` in base64, as the API server stores it. Other objects are returned
@@ -14,3 +14,7 @@ export const withStringDataEncoded = (object: KubeObject): KubeObject => {
   ]);
   return { ...secret, data: { ...asRecord(secret['data']), ...Object.fromEntries(encodedEntries) } };
 };
+
+/** Serialises the content of a ConfigMap or Secret. One that does not exist has the same as an empty one. */
+export const serializeConfigData = (config: KubeObject | null): string =>
+  toCanonicalJson([config?.['data'] ?? {}, config?.['binaryData'] ?? {}]);

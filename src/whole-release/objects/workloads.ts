@@ -1,8 +1,11 @@
 // Reads and updates the pod template, images and readiness of the workload kinds that run pods.
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { findStatusCondition } from '../../kube/objects/conditions.ts';
+import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import { getImageRepository } from '../../kube/objects/image-name.ts';
+import type { ObjectRef } from '../../kube/objects/objects.ts';
 import { DEPLOYMENT, getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { ImagePin } from '../../model/application.ts';
 import type { ContainerImage } from '../../model/plan.ts';
 import { asArray, asCount, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 
@@ -31,11 +34,7 @@ export const getWorkloadPodTemplate = (object: KubeObject | null): UnknownRecord
 export const getWorkloadPodSpec = (object: KubeObject | null): UnknownRecord =>
   asRecord(getWorkloadPodTemplate(object)['spec']);
 
-const withValueAtPath = (
-  parent: UnknownRecord,
-  [key, ...rest]: readonly string[],
-  value: UnknownRecord,
-): UnknownRecord =>
+export const withValueAtPath = (parent: UnknownRecord, [key, ...rest]: readonly string[], value: unknown): unknown =>
   key === undefined ? value : { ...parent, [key]: withValueAtPath(asRecord(parent[key]), rest, value) };
 
 export const withWorkloadPodSpec = (object: KubeObject, spec: UnknownRecord): KubeObject =>
@@ -153,3 +152,27 @@ export const formatPodLabelSelector = (object: KubeObject): string =>
   Object.entries(asRecord(asRecord(asRecord(object['spec'])['selector'])['matchLabels']))
     .map(([key, value]) => `${key}=${String(value)}`)
     .join(',');
+
+export const workloadReadsConfig = (workload: KubeObject | null, ref: Pick<ObjectRef, 'kind' | 'name'>): boolean =>
+  listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(workload)).some((config) =>
+    isSameConfigMapOrSecret(config, ref),
+  );
+
+export const toPinnedImage = (image: string, pins: readonly ImagePin[] = []): string => {
+  const digest = pins.find((pin) => pin.image === image)?.digest;
+  return digest === undefined ? image : `${image}@${digest}`;
+};
+
+/** Replaces a workload's moving tags with the given builds. Any other object is returned as it is. */
+export const withPinnedImages = (object: KubeObject, pins: readonly ImagePin[] = []): KubeObject => {
+  if (pins.length === 0 || !isRollingWorkloadKind(object)) return object;
+  const images = listWorkloadImages(object).map((entry) => ({ ...entry, image: toPinnedImage(entry.image, pins) }));
+  return withWorkloadImages(object, images);
+};
+
+/**
+ * Returns the image of an app's first container. Init containers and sidecars do not identify the app, because
+ * databases and other apps use the same images.
+ */
+export const getAppImage = (app: KubeObject): string =>
+  asString(asRecord(asArray(getWorkloadPodSpec(app)['containers'])[0])['image']) ?? '';

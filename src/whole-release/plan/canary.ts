@@ -6,21 +6,37 @@ import { getImageRepository } from '../../kube/objects/image-name.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
+  getApiGroup,
   type KubeObject,
   type ObjectRef,
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
+import type { PlannedApplication } from '../../model/application.ts';
+import type { Target } from '../../model/plan.ts';
+import { listTargetPortMoves } from '../../model/service-ports.ts';
 import type { ImageChange, Manifest, PlannedChart, Spec } from '../../model/spec.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import type { PreflightResult } from '../../preflight/preflight.ts';
+import type { ReadyPreflight } from '../../preflight/preflight.ts';
 import { asRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
+import { adaptCopiesToOtherCanaries } from '../../workloads/deployment/canary/group-copies.ts';
+import { toJson } from '../../workloads/deployment/read/shape.ts';
+import { findGeneratedSecretName } from '../objects/additions.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../objects/record.ts';
-import { listWorkloadImages, matchImagesByRepository, withPodTemplateAnnotation } from '../objects/workloads.ts';
-import type { ApplicationPlan } from './plan.ts';
+import {
+  getWorkloadPodTemplate,
+  listWorkloadImages,
+  matchImagesByRepository,
+  toPinnedImage,
+  withPinnedImages,
+  withPodTemplateAnnotation,
+} from '../objects/workloads.ts';
+import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 import type { PlanningContext } from './planning.ts';
+import { withEarlyNetworkPolicies } from './prerequisites.ts';
+import { listPortChanges, removesRouteBackend } from './service-ports.ts';
 
 /**
  * Selects the entries of the `image` input that apply to stable. A container of stable gets a new image if it already
@@ -69,24 +85,27 @@ const addHelmChartToRolloutSpec = (
 };
 
 /**
- * Builds the configuration with which pre-flight plans the canary. Returns null for a first release or if stable's pods
- * do not change, because there is then nothing for a canary to test.
+ * Builds the configuration with which pre-flight plans one canary. `planning.spec` must be that Deployment's own.
+ * Returns null if no entry of `image` is for stable.
  */
 export const buildRolloutSpecFromReleasePlan = (
   planning: PlanningContext,
   applicationPlan: ApplicationPlan,
+  { stable, next, restartsStable }: PlannedCanary,
 ): Spec | null => {
   const { rolloutId, namespace } = planning;
-  const spec = addHelmChartToRolloutSpec(planning, applicationPlan);
-  const { plan, main } = applicationPlan;
-  if (plan.isFirst === true || !plan.changes.some(({ when }) => when === 'canary')) return null;
+  const retargetedServices = listPortChanges(applicationPlan.items, stable)
+    .filter((change) => listTargetPortMoves(change).length > 0)
+    .map(({ service }) => service);
+  const spec = { ...addHelmChartToRolloutSpec(planning, applicationPlan), retargetedServices };
+  const { plan } = applicationPlan;
   if (plan.undoes !== undefined) return spec;
-  if (main === null) {
+  if (next === null) {
     const images = selectImagesForStable(planning, applicationPlan);
     return images.length === 0 ? null : { ...spec, images };
   }
   const deployment = withoutServerSetFields(
-    plan.restartsStable ? withPodTemplateAnnotation(main, CONFIG_VERSION_ANNOTATION, rolloutId) : main,
+    restartsStable ? withPodTemplateAnnotation(next, CONFIG_VERSION_ANNOTATION, rolloutId) : next,
   );
   const start = { line: 1, column: 1 };
   const places = { deployment: start, namespace: start, selector: start, template: start };
@@ -96,20 +115,14 @@ export const buildRolloutSpecFromReleasePlan = (
   };
 };
 
-/** Returns the name of the Secret that a controller creates from a Certificate, ExternalSecret or SealedSecret. */
-const findGeneratedSecretName = ({ kind, metadata, spec }: KubeObject): unknown => {
-  if (kind === 'Certificate') return asRecord(spec)['secretName'];
-  if (kind !== 'ExternalSecret' && kind !== 'SealedSecret') return null;
-  return asRecord(asRecord(spec)['target'])['name'] ?? metadata.name;
-};
-
 /**
  * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
  * hooks, ServiceAccounts and PriorityClasses.
  */
-export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, { items, plan }: ApplicationPlan): Cluster => {
+export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, applicationPlan: ApplicationPlan): Cluster => {
+  const { items, configHooks, plan } = applicationPlan;
   const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
-    items.find(
+    [...items, ...configHooks].find(
       (item) =>
         toCacheKey(item.ref) === toCacheKey(ref) ||
         (ref.kind === 'Secret' && findGeneratedSecretName(item.next) === ref.name),
@@ -134,10 +147,6 @@ export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, { items, p
     ...cluster,
     read: async (ref, signal) => {
       if (ref.kind !== 'ConfigMap' && ref.kind !== 'Secret') return cluster.read(ref, signal);
-      // The content of a ConfigMap or Secret that a Helm hook will create is unknown here. It is reported as
-      // unreadable, so that pre-flight does not check whether it has the keys that the pods reference.
-      if (hooks.some((hook) => toCacheKey(hook) === toCacheKey(ref)))
-        return { kind: 'forbidden', message: 'it is a Helm hook' };
       const value = findPlannedObject(ref);
       return value === undefined ? cluster.read(ref, signal) : { kind: 'ok', value };
     },
@@ -145,7 +154,10 @@ export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, { items, p
     // pre-flight would report that they stay on the old image.
     list: async (ref, signal) => {
       const listResult = await cluster.list(ref, signal);
-      if (listResult.kind !== 'ok' || plan.via !== 'followers') return listResult;
+      if (listResult.kind !== 'ok') return listResult;
+      if (ref.kind === 'NetworkPolicy' && getApiGroup(ref) === 'networking.k8s.io')
+        return { ...listResult, value: withEarlyNetworkPolicies(listResult.value, ref.namespace, applicationPlan) };
+      if (plan.via !== 'followers') return listResult;
       const toPlannedObject = (object: KubeObject): KubeObject =>
         items.find(({ live }) => live?.metadata.uid === object.metadata.uid)?.next ?? object;
       return { ...listResult, value: listResult.value.map(toPlannedObject) };
@@ -164,28 +176,65 @@ export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, { items, p
  */
 const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
 
-export const addReleasePlanToPreflightResult = (
-  preflightResult: PreflightResult,
-  { spec }: PlanningContext,
+export const withoutTemplateOnlyFindings = (
+  findings: readonly Finding[],
+  { plan }: ApplicationPlan,
+): readonly Finding[] =>
+  findings.filter(
+    ({ rule }) => !TEMPLATE_ONLY_RULES.includes(rule) || (rule === 'helm-managed' && plan.via !== 'helm'),
+  );
+
+const buildMemberApplicationPlan = (
   applicationPlan: ApplicationPlan,
-): PreflightResult => {
-  if (preflightResult.kind === 'unchanged') return preflightResult;
-  const { plan, warnings, permissions } = applicationPlan;
-  const isTemplateOnlyFinding = ({ rule }: Finding): boolean =>
-    TEMPLATE_ONLY_RULES.includes(rule) && (plan.via === 'helm' || rule !== 'helm-managed');
-  const findings = [...warnings, ...preflightResult.findings.filter((finding) => !isTemplateOnlyFinding(finding))];
-  if (preflightResult.kind !== 'ready') return { ...preflightResult, findings };
-  const { yieldsToHelm: ownsRoute, ...rolloutPlan } = preflightResult.plan;
-  const { manifest, ...target } = rolloutPlan.target;
-  const plannedApplication =
-    plan.helm !== undefined && ownsRoute ? { ...plan, helm: { ...plan.helm, ownsRoute } } : plan;
-  // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a
-  // rollback by a pod template that has no manifest hash.
-  const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
+  member: ReadyPreflight,
+  members: readonly ReadyPreflight[],
+): PlannedApplication => {
+  const { plan, items, canaries } = applicationPlan;
+  const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
+  const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
+  const ownsRoute = members.some(
+    ({ plan: { yieldsToHelm, target } }) =>
+      yieldsToHelm || canaries.some(({ stable }) => removesRouteBackend(applicationPlan, target, stable)),
+  );
+  const ownFields: Partial<PlannedApplication> = {
+    ...(canary?.restartsStable && { restartsStable: true }),
+    ...(portChanges.length > 0 && { portChanges }),
+    ...(plan.helm && ownsRoute && { helm: { ...plan.helm, ownsRoute } }),
+  };
+  if (member === members[0]) return { ...plan, ...ownFields };
+  return { ...plan, ...ownFields, changes: [], migrations: [], followsLead: true };
+};
+
+const pinTargetImages = (
+  { images, template }: Pick<Target, 'images' | 'template'>,
+  { pins }: PlannedApplication,
+): Pick<Target, 'images' | 'template'> => {
+  if (pins === undefined || template === null) return { images, template };
+  const deployment = withPinnedImages({ ...DEPLOYMENT, metadata: { name: '' }, spec: { template } }, pins);
   return {
-    ...preflightResult,
-    findings,
-    permissions: [...preflightResult.permissions, ...permissions],
-    plan: { ...rolloutPlan, target: { ...target, ...version, application: plannedApplication } },
+    images: images.map((entry) => ({ ...entry, image: toPinnedImage(entry.image, pins) })),
+    template: toJson(getWorkloadPodTemplate(deployment)),
   };
 };
+
+/** Adds the release's other objects, warnings and permissions to the plan of each canary. */
+export const addReleasePlanToMembers = (
+  members: readonly ReadyPreflight[],
+  { spec }: PlanningContext,
+  applicationPlan: ApplicationPlan,
+): readonly ReadyPreflight[] =>
+  members.map((member) => {
+    const { yieldsToHelm: _yieldsToHelm, ...rolloutPlan } = member.plan;
+    const others = members.filter((other) => other !== member).map(({ plan, seen }) => ({ ...plan, cache: seen }));
+    const { manifest, ...target } = adaptCopiesToOtherCanaries(rolloutPlan.target, others);
+    // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a
+    // rollback by a pod template that has no manifest hash.
+    const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
+    const application = buildMemberApplicationPlan(applicationPlan, member, members);
+    return {
+      ...member,
+      findings: [...applicationPlan.warnings, ...withoutTemplateOnlyFindings(member.findings, applicationPlan)],
+      permissions: [...members.flatMap(({ permissions }) => permissions), ...applicationPlan.permissions],
+      plan: { ...rolloutPlan, target: { ...target, ...version, ...pinTargetImages(target, application), application } },
+    };
+  });

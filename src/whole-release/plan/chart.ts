@@ -15,15 +15,22 @@ import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
 import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
 import type { HelmRelease } from '../helm/release.ts';
 import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../objects/apply.ts';
-import { threeWayMerge } from '../objects/merge.ts';
+import { simulateHelmUpgrade } from '../objects/merge.ts';
 import {
   hasKeepResourcePolicy,
   isHookRetainedOnRollback,
   selectObjectsToKeepOnHelmRollback,
 } from '../objects/retention.ts';
-import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
+import {
+  computeReleaseDigest,
+  listConfigHooks,
+  type ReleaseSource,
+  type ResultOrFindings,
+  withHooksAsMigrations,
+} from '../source.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
 import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
+import { listChartHookJobs } from './jobs.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import type { Deletions } from './prune.ts';
 
@@ -39,7 +46,8 @@ export const buildPendingRevisionFinding = (
     `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
   );
 
-type RenderedSource = ReleaseSource & Pick<DesiredRelease, 'rendered' | 'warnings'> & { readonly rollbackTo?: number };
+type RenderedSource = ReleaseSource &
+  Pick<DesiredRelease, 'rendered' | 'warnings' | 'configHooks'> & { readonly rollbackTo?: number };
 
 const loadRollbackRevision = async (
   { application, rolloutId }: PlanningContext,
@@ -55,12 +63,13 @@ const loadRollbackRevision = async (
   }
   const revision = await application.readRevision(helm, target.number);
   if (!revision.ok) return revision;
-  const { objects, release } = revision.value;
+  const { objects, release, configHooks } = revision.value;
   return ok({
     objects,
     migrations: [],
     digest: computeReleaseDigest(rolloutId),
     rendered: release,
+    configHooks,
     rollbackTo: target.number,
   });
 };
@@ -134,6 +143,7 @@ export const readDesiredHelmRelease = async (
     currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);
   const desiredSource = mayLoseHook ? withHooksAsMigrations(source.value) : source.value;
   const { rendered, rollbackTo, chart } = desiredSource;
+  const hookJobs = listChartHookJobs(chart?.hooks ?? []);
   const isUnchanged =
     latestRevision === deployedRevision &&
     rollbackTo === undefined &&
@@ -142,12 +152,14 @@ export const readDesiredHelmRelease = async (
   return ok({
     ...desiredSource,
     via: 'helm',
+    configHooks: desiredSource.configHooks ?? listConfigHooks(chart?.hooks),
     helm: {
       release: helm.command.release,
       revision: latestRevision?.number ?? 0,
       timeoutMs: helm.command.timeoutMs,
       ...(rollbackTo !== undefined && { rollbackTo }),
       ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
+      ...(hookJobs.length > 0 && { hookJobs }),
       ...(rendered?.isServerSide && { isServerSide: true }),
       ...(chart !== undefined && chart.generated.length > 0 && { hasGenerated: true }),
     },
@@ -156,7 +168,11 @@ export const readDesiredHelmRelease = async (
     isDue: !isUnchanged,
     isLeftOver: (live) => isLeftOverFromRollback(namespace, installed, live),
     merge: (desired, live) =>
-      threeWayMerge(installed.find((object) => isSameKubeObject(namespace, object, desired)) ?? {}, desired, live),
+      simulateHelmUpgrade(
+        installed.find((object) => isSameKubeObject(namespace, object, desired)) ?? {},
+        desired,
+        live,
+      ),
   });
 };
 

@@ -12,12 +12,12 @@ import {
 } from '../../kube/objects/objects.ts';
 import { mergePermissions } from '../../kube/objects/rbac.ts';
 import type { PlannedMigration } from '../../model/application.ts';
+import { listNamedDeployments } from '../../model/group.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
-import { asCount, asRecord } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { buildCreateObjectRequest } from '../objects/apply.ts';
-import { isJobKind } from '../objects/workloads.ts';
-import type { ResultOrFindings, SourceMigration } from '../source.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
+import type { ResultOrFindings } from '../source.ts';
+import { findAutoscaledWorkloads, withAutoscaledSize } from './autoscaled.ts';
 import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
 import {
   buildObjectErrorFinding,
@@ -28,22 +28,26 @@ import {
   type ObjectLocator,
   type PlannedObject,
   readLiveObjectsAndDiff,
-  withNameAndNamespace,
 } from './compare.ts';
+import { planMigrations } from './jobs.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
 import { listPermissionsForPlannedChanges } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { type Deletions, planPruning } from './prune.ts';
+import { findPermissiveNewPolicies } from './prerequisites.ts';
+import { type Deletions, listConfigForRollback, planPruning } from './prune.ts';
 
-export const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
+const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
   createObjectRef(DEPLOYMENT, namespace, spec.deployment);
 
+/** A rollback of several Deployments may remove one that the last release added. */
+const listRequiredDeployments = ({ spec }: PlanningContext): readonly string[] =>
+  spec.command === 'rollback' && spec.group !== undefined ? [] : listNamedDeployments(spec);
+
 const checkReleaseContainsDeployment = (
-  planning: PlanningContext,
+  { name, namespace }: Pick<ObjectRef, 'name' | 'namespace'>,
   { via, undoes, rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
 ): readonly Finding[] => {
-  const { name, namespace } = buildStableDeploymentRefForPlanning(planning);
   const deployments = refs.filter(({ kind }) => kind === 'Deployment');
   const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
   if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace))
@@ -62,42 +66,14 @@ const checkReleaseContainsDeployment = (
   ];
 };
 
-const toPlannedMigration = (
-  { application, namespace, rolloutId }: PlanningContext,
-  { digest }: DesiredRelease,
-  ref: ObjectRef,
-  source: SourceMigration,
-  index: number,
-): PlannedMigration => {
-  const { object, origin, when, replaces, deleteOn } = source;
-  const helm = application.getHelmClient(namespace);
-  const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
-  return {
-    ...{ ref, index, when, deleteOn, replaces },
-    // `mark` is the value by which a migration that has already run is recognised. For a Helm hook it is the rollout id
-    // and the phase, because a hook must run for each event of each upgrade. For any other migration Job it is the
-    // release's digest, so that a completed Job is not repeated for the same release.
-    mark: origin === 'hook' ? `${rolloutId}-${when}` : digest,
-    ...(ttl !== null && { ttl }),
-    ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
-  };
-};
-
-/** A migration Job is dry-run under a different name, because an earlier Job with its real name may still exist. */
-const buildMigrationDryRun = (ref: ObjectRef, { object }: SourceMigration): PlannedObject => {
-  const dryRunRef = { ...ref, name: `${ref.name.slice(0, 40).replace(/[-.]+$/, '')}-dry-run` };
-  return {
-    ref,
-    live: null,
-    desired: object,
-    next: object,
-    request: isJobKind(ref) ? buildCreateObjectRequest(dryRunRef, withNameAndNamespace(object, dryRunRef)) : null,
-  };
-};
-
 export interface ClusterComparison {
   readonly items: readonly PlannedObject[];
   readonly deletions: Deletions;
+  /** The autoscaled workloads, with the size that the files would have given them. */
+  readonly autoscaled: readonly PlannedObject[];
+  /** The ConfigMaps and Secrets that are Helm hooks. */
+  readonly configHooks: readonly PlannedObject[];
+  readonly permissivePolicies: readonly PlannedObject[];
   readonly migrations: readonly PlannedMigration[];
   readonly permissions: readonly Permission[];
 }
@@ -107,8 +83,10 @@ const planObjectDeletions = async (
   desiredRelease: DesiredRelease,
   locate: ObjectLocator,
   releasedRefs: readonly ObjectRef[],
+  items: readonly PlannedObject[],
 ): Promise<ResultOrFindings<Deletions>> => {
-  if (desiredRelease.via === 'apply' && desiredRelease.undoes === undefined) return planPruning(planning, releasedRefs);
+  if (desiredRelease.via === 'apply' && desiredRelease.undoes === undefined)
+    return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items));
   return ok(await planHelmDeletions(planning, desiredRelease, locate));
 };
 
@@ -122,7 +100,11 @@ export const compareReleaseObjectsWithCluster = async (
 ): Promise<ResultOrFindings<ClusterComparison>> => {
   const { application, namespace, signal, stable } = planning;
   const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
-  const locate = await createObjectRefResolver(planning, [...releaseObjects, ...(desiredRelease.installed ?? [])]);
+  const locate = await createObjectRefResolver(planning, [
+    ...releaseObjects,
+    ...(desiredRelease.installed ?? []),
+    ...(desiredRelease.configHooks ?? []),
+  ]);
   if (!locate.ok) return locate;
   const unknownKindFindings = releaseObjects
     .filter((object) => locate.value(object) === null)
@@ -130,7 +112,9 @@ export const compareReleaseObjectsWithCluster = async (
   const refs = releaseObjects.flatMap((object) => locate.value(object) ?? []);
   const findings = [
     ...unknownKindFindings,
-    ...checkReleaseContainsDeployment(planning, desiredRelease, refs),
+    ...listRequiredDeployments(planning).flatMap((name) =>
+      checkReleaseContainsDeployment({ name, namespace }, desiredRelease, refs),
+    ),
     ...checkObjectNamespaces(planning, desiredRelease, locate.value),
   ];
   if (findings.length > 0) return problem(findings);
@@ -145,10 +129,8 @@ export const compareReleaseObjectsWithCluster = async (
     ]),
   );
   const readResult = await readLiveObjectsAndDiff(planning, desiredRelease, [...objectsByKey.values()]);
-  const migrations = desiredRelease.migrations.map((migration, index) =>
-    toPlannedMigration(planning, desiredRelease, resolveObjectRef(migration.object), migration, index),
-  );
-  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs);
+  const { migrations, dryRuns } = planMigrations(planning, desiredRelease, resolveObjectRef);
+  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs, readResult.items);
 
   const permissionsForUnreadable = readResult.problems
     .filter(({ answer }) => answer.kind === 'forbidden')
@@ -176,22 +158,35 @@ export const compareReleaseObjectsWithCluster = async (
   if (!deletions.ok) return problem([...errors, ...deletions.problem]);
   if (hasErrors(errors)) return problem(errors);
 
+  const autoscaled = await findAutoscaledWorkloads(planning, desiredRelease, readResult.items, deletions.value.deleted);
+  if (!autoscaled.ok) return autoscaled;
+  const items = readResult.items.map((item) => (autoscaled.value.includes(item) ? withAutoscaledSize(item) : item));
+  const hooks = await readLiveObjectsAndDiff(
+    planning,
+    { via: 'helm', merge: withStringDataEncoded },
+    (desiredRelease.configHooks ?? []).map((object) => ({ ref: resolveObjectRef(object), object })),
+  );
+  if (hooks.problems.length > 0)
+    return problem(hooks.problems.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)));
+
   const mayBeMissing =
     stable === null ||
     readResult.items.some(
       ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
     );
-  const jobs = desiredRelease.migrations.map((migration) =>
-    buildMigrationDryRun(resolveObjectRef(migration.object), migration),
-  );
   const isLenient = desiredRelease.via === 'helm' && desiredRelease.rendered?.isServerSide !== true;
-  const dryRun = await dryRunPlannedObjects(planning, [...readResult.items, ...jobs], { isLenient, mayBeMissing });
+  const dryRun = await dryRunPlannedObjects(planning, [...items, ...dryRuns], { isLenient, mayBeMissing });
   if (dryRun.findings.length > 0) return problem(dryRun.findings);
   const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
   if (conflicts.length > 0) return problem(conflicts);
+  const permissivePolicies = await findPermissiveNewPolicies(planning, dryRun.items);
+  if (!permissivePolicies.ok) return permissivePolicies;
   return ok({
+    permissivePolicies: permissivePolicies.value,
     items: dryRun.items.slice(0, readResult.items.length),
     deletions: deletions.value,
+    autoscaled: autoscaled.value,
+    configHooks: hooks.items,
     migrations,
     permissions,
   });

@@ -61,6 +61,15 @@ const listKindsDefinedByCrds = (objects: readonly KubeObject[]): readonly Served
       }));
     });
 
+/** Names an object that has only `generateName`. Objects with the same prefix are numbered from the second on. */
+export const generateObjectName = (object: KubeObject, objects: readonly KubeObject[], rolloutId: string): string => {
+  const getPrefix = ({ metadata }: KubeObject): unknown => asRecord(metadata)['generateName'];
+  const position = objects
+    .filter((other) => !other.metadata.name && other.kind === object.kind && getPrefix(other) === getPrefix(object))
+    .indexOf(object);
+  return `${getPrefix(object)}${rolloutId.slice(0, 5).toLowerCase()}${position > 0 ? position + 1 : ''}`;
+};
+
 export const createObjectRefResolver = async (
   {
     application: { cluster },
@@ -73,10 +82,11 @@ export const createObjectRefResolver = async (
   const servedKinds = await cluster.listKinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
   if (servedKinds.kind !== 'ok') return problem([toApiErrorFinding(servedKinds, 'API discovery', cluster.server)]);
   const kinds = [...servedKinds.value, ...listKindsDefinedByCrds(objects)];
-  return ok(({ apiVersion, kind, metadata }) => {
+  return ok((object) => {
+    const { apiVersion, kind, metadata } = object;
     const servedKind = kinds.find((candidate) => candidate.apiVersion === apiVersion && candidate.kind === kind);
     if (servedKind === undefined) return null;
-    const name = metadata.name || `${asRecord(metadata)['generateName']}${rolloutId.slice(0, 5).toLowerCase()}`;
+    const name = metadata.name || generateObjectName(object, objects, rolloutId);
     return {
       apiVersion,
       kind,
@@ -116,7 +126,7 @@ export const buildObjectErrorFinding = (
   if (apiFinding.rule !== 'api-rejected') return { ...apiFinding, message };
   const isImmutable = isJobKind(ref) && error.message.includes('immutable');
   const advice = isImmutable
-    ? `A Job cannot be changed. To run it again before the canary, add \`migrations: job/${ref.name}\``
+    ? `A Job cannot be changed. To run it again before the canary, add \`migrations: job/${ref.name}\`. To run it after each release, annotate it with \`helm.sh/hook: post-upgrade\``
     : null;
   return createFinding('application-object-refused', formatObjectName(ref), message, advice);
 };
@@ -163,6 +173,7 @@ export const dryRunPlannedObjects = async (
   { isLenient, mayBeMissing }: { readonly isLenient: boolean; readonly mayBeMissing: boolean },
 ): Promise<{ readonly items: readonly PlannedObject[]; readonly findings: readonly Finding[] }> => {
   const { application, signal } = planning;
+  const changedKinds = listKindsDefinedByCrds(items.filter(({ request }) => request !== null).map(({ next }) => next));
   const results = await mapInBatches(items, async (item): Promise<{ item: PlannedObject; refused?: Finding }> => {
     if (item.request === null) return { item };
     const result = await application.cluster.send(
@@ -170,8 +181,15 @@ export const dryRunPlannedObjects = async (
       { dryRun: true, signal },
     );
     if (result.kind === 'missing' && mayBeMissing) return { item };
+    // A custom resource is validated against the old schema, which the release's CRD replaces.
+    const hasNewSchema = changedKinds.some(
+      ({ apiVersion, kind }) => apiVersion === item.ref.apiVersion && kind === item.ref.kind,
+    );
+    if (hasNewSchema && (result.kind === 'invalid' || result.kind === 'missing')) return { item };
     // The dry run of a RoleBinding gets a 404 if the same release creates its Role.
     if (result.kind === 'missing' && item.ref.kind.endsWith('RoleBinding')) return { item };
+    // The API server validates and admits a migration Job before it finds the earlier Job of that name.
+    if (result.kind === 'conflict' && item.live === null && isJobKind(item.ref)) return { item };
     if (result.kind !== 'ok') return { item, refused: buildObjectErrorFinding(planning, item.ref, result) };
     const isSame =
       item.live !== null &&

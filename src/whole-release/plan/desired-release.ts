@@ -14,7 +14,7 @@ import type { ResultOrFindings } from '../source.ts';
 import { readDesiredHelmRelease } from './chart.ts';
 import { buildImageUpdateForOtherWorkloads } from './followers.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { buildRollbackFromLastReleaseRecord } from './rollback.ts';
+import { buildReleasedApartFinding, buildRollbackFromLastReleaseRecord } from './rollback.ts';
 
 const isFromUnpromotedRelease = (live: KubeObject): boolean =>
   getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
@@ -31,7 +31,8 @@ export const loadDesiredRelease = async (
   if (helm !== null) return helm.ok ? readDesiredHelmRelease(planning, helm.value) : helm;
   if (spec.command === 'rollback') {
     const record = readReleaseRecord(stable);
-    if (record === null) return ok(null);
+    if (record === null)
+      return spec.group === undefined ? ok(null) : problem([buildReleasedApartFinding([spec.deployment])]);
     if (record.via !== 'helm') return buildRollbackFromLastReleaseRecord(planning, record);
     const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
     const advice = `Add \`helm: upgrade ${release}\` to this step`;

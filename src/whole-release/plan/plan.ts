@@ -1,87 +1,102 @@
 // Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
 // cluster.
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
-import { type KubeObject, type Permission, type ResourceKind, toCacheKey } from '../../kube/objects/objects.ts';
-import {
-  type ApplicationChange,
-  MAX_APPLICATION_CHANGES,
-  type PlannedApplication,
-  type PlannedMigration,
-} from '../../model/application.ts';
+import type { ResourceKind } from '../../kube/objects/objects.ts';
+import { type ApplicationChange, MAX_APPLICATION_CHANGES, type PlannedApplication } from '../../model/application.ts';
 import { ok, problem } from '../../util/units.ts';
-import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
-import { getWorkloadPodSpec, isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
+import { isFirstReleaseDue, readReleaseRecord } from '../objects/record.ts';
+import { isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
-import {
-  buildStableDeploymentRefForPlanning,
-  type ClusterComparison,
-  compareReleaseObjectsWithCluster,
-} from './cluster-comparison.ts';
-import type { PlannedObject } from './compare.ts';
+import type { ApplicationPlan, NamedDeployment } from './application-plan.ts';
+import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
+import { checkAutoscaledReplicas } from './autoscaled.ts';
+import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
 import { loadDesiredRelease } from './desired-release.ts';
+import { checkHooksReplacingStableConfig, checkJobSchedule, withTestedHooksDeferred } from './jobs.ts';
+import { planMovingTags } from './moving-tags.ts';
+import { findNamedDeployments, isRolledBackWithStable, planCanary } from './named-deployments.ts';
+import type { ReleaseOrder } from './order.ts';
 import { orderReleaseObjectChanges } from './order.ts';
+import type { OtherDeployments } from './other-deployments.ts';
+import { findAffectedOtherDeployments } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
 import { buildRollbackIncompleteFinding } from './rollback.ts';
 
-export interface ApplicationPlan {
-  readonly plan: PlannedApplication;
-  /** Every object of the release, whether or not it changes. */
-  readonly items: readonly PlannedObject[];
-  /**
-   * The Deployment that gets the canary, as it will be after the release. Null if the new version comes from `image` or
-   * from the previous ReplicaSet.
-   */
-  readonly main: KubeObject | null;
-  /** False if the cluster already matches the release, so there is nothing to do. */
-  readonly hasChanges: boolean;
-  readonly warnings: readonly Finding[];
-  readonly permissions: readonly Permission[];
-}
+interface PlannedChanges extends ReleaseOrder, Pick<ApplicationPlan, 'named' | 'canaries'> {}
 
-const checkHooksReplacingStableConfig = (
-  { stable }: PlanningContext,
-  migrations: readonly PlannedMigration[],
-): readonly Finding[] =>
-  migrations
-    .filter(
-      ({ ref, when, replaces }) =>
-        when === 'before' &&
-        replaces &&
-        listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(stable)).some((config) =>
-          isSameConfigMapOrSecret(config, ref),
-        ),
-    )
-    .map(({ ref }) =>
-      createFinding(
-        'helm-hook-changes-config',
-        'helm',
-        `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It is replaced before the canary starts, and a rollback does not restore it`,
-        'Give the hook an object of its own',
-      ),
-    );
+const isFirstRelease = ({ stable }: PlanningContext, { via }: DesiredRelease): boolean =>
+  via !== 'followers' && isFirstReleaseDue(stable);
 
-/**
- * True if stable's pods get a new version. An `image` input is assumed to be new until the pre-flight checks have
- * compared it.
- */
-const hasNewPodVersion = (
+/** True if the last release ended before its workloads were ready. This one then waits for them, even if none changes. */
+const isRetryOfIncompleteRelease = ({ stable, spec }: PlanningContext): boolean => {
+  const record = readReleaseRecord(stable);
+  return record !== null && record.isComplete !== true && spec.command !== 'rollback';
+};
+
+const planChanges = (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
-  main: PlannedObject | undefined,
-): boolean => {
-  if (desiredRelease.undoes === undefined) {
-    if (main === undefined) return desiredRelease.via === 'followers';
-    return computePodTemplateDigest(main.live) !== computePodTemplateDigest(main.next);
+  { items, deletions, configHooks, permissivePolicies }: ClusterComparison,
+  routeKinds: readonly ResourceKind[],
+): PlannedChanges => {
+  const { via } = desiredRelease;
+  const isFirst = isFirstRelease(planning, desiredRelease);
+  const named = findNamedDeployments(planning, items);
+  // A service that joins an existing application is ordered like any other new workload. It is still new if an attempt
+  // that was rolled back has created it.
+  const { isLeftOver = () => false } = desiredRelease;
+  const isReleased = ({ ref, live }: NamedDeployment): boolean =>
+    live !== null && (ref.name === planning.stable?.metadata.name || !isLeftOver(live));
+  const apps = planning.stable === null ? named : named.filter(isReleased);
+  const otherItems = items.filter((item) => !apps.some((app) => app.item === item));
+  const order = orderReleaseObjectChanges({
+    ...planning,
+    items: otherItems,
+    configHooks: isFirst ? [] : configHooks,
+    permissivePolicies,
+    apps: [
+      ...apps.flatMap(({ item, live }) => item?.next ?? live ?? []),
+      ...otherItems.filter(({ live }) => isRolledBackWithStable(planning, live)).map(({ next }) => next),
+    ],
+    stables: apps.flatMap(({ live }) => live ?? []),
+    namedItems: named.flatMap(({ item }) => item ?? []),
+    isLeftOver,
+    migrations: desiredRelease.migrations
+      .filter(({ when }) => via !== 'helm' && when === 'before')
+      .map(({ object }) => object),
+    routeKinds,
+  });
+  const canaries = isFirst
+    ? []
+    : apps.flatMap((app) => planCanary(planning, desiredRelease, app, order.changedConfig) ?? []);
+
+  const changes: ApplicationChange[] = [];
+  for (const { ref, live, item } of apps) {
+    const action = live === null ? 'create' : 'update';
+    if (canaries.some((canary) => canary.ref === ref)) changes.push({ ref, action, when: 'canary' });
+    else if (item?.request != null || isFirst) changes.push({ ref, action, when: 'after' });
   }
-  const isStableDeploymentChange = ({ ref }: Pick<ApplicationChange, 'ref'>): boolean =>
-    toCacheKey(ref) === toCacheKey(buildStableDeploymentRefForPlanning(planning));
-  return (
-    readReleaseRecord(planning.stable)?.changes.some(
-      (change) => isStableDeploymentChange(change) && change.when === 'canary',
-    ) === true
-  );
+  const retriedChanges = otherItems
+    .filter((item) => isRetryOfIncompleteRelease(planning) && item.request === null && isRollingWorkloadKind(item.ref))
+    .filter((item) => !order.changes.some((change) => change.ref === item.ref && change.when === 'before'))
+    .map(({ ref }): ApplicationChange => ({ ref, action: 'update', when: 'after' }));
+  for (const change of [...order.changes, ...retriedChanges]) {
+    const next = otherItems.find((item) => item.ref === change.ref)?.next ?? null;
+    changes.push(via === 'followers' ? { ...change, images: listWorkloadImages(next) } : change);
+  }
+  for (const ref of deletions.deleted) changes.push({ ref, action: 'delete', when: 'last' });
+  return { ...order, changes, named, canaries };
 };
+
+const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext): readonly Finding[] => {
+  const migrations = readReleaseRecord(stable)?.migrations ?? [];
+  if (spec.command !== 'rollback' || migrations.length === 0) return [];
+  const advice = 'Check that the earlier version works with the new schema';
+  return [buildRollbackIncompleteFinding(`undo the migration ${migrations.join(', ')}`, advice)];
+};
+
+const NO_OTHER_DEPLOYMENTS: OtherDeployments = { untested: [], staleReaders: [], warnings: [] };
 
 const buildReleasePlanFromClusterDiff = (
   planning: PlanningContext,
@@ -89,84 +104,55 @@ const buildReleasePlanFromClusterDiff = (
   comparison: ClusterComparison,
   routeKinds: readonly ResourceKind[],
 ): ApplicationPlan => {
-  const { stable, namespace, rolloutId, spec } = planning;
+  const { stable, spec } = planning;
   const { via, digest, undoes, helm } = desiredRelease;
-  const record = readReleaseRecord(stable);
-  // If the last release ended before its workloads were ready, this release waits for them again, even if it changes
-  // nothing.
-  const isRetry = record !== null && record.isComplete !== true && spec.command !== 'rollback';
-  const ref = buildStableDeploymentRefForPlanning(planning);
-  const main = comparison.items.find((item) => toCacheKey(item.ref) === toCacheKey(ref));
-  const otherItems = comparison.items.filter((item) => item !== main);
-  const configReaders = via === 'helm' ? [] : desiredRelease.migrations.map(({ object }) => object);
-  const ordering = orderReleaseObjectChanges({
-    items: otherItems,
-    main: main?.next ?? stable,
-    stable,
-    isLeftOver: desiredRelease.isLeftOver ?? (() => false),
-    namespace,
-    migrations: configReaders,
-    routeKinds,
-    rolloutId,
-  });
-  const retriedChanges = otherItems
-    .filter((item) => isRetry && item.request === null && isRollingWorkloadKind(item.ref))
-    .filter((item) => !ordering.changes.some((change) => change.ref === item.ref && change.when === 'before'))
-    .map((item): ApplicationChange => ({ ref: item.ref, action: 'update', when: 'after' }));
-  const withFollowerImages = (change: ApplicationChange): ApplicationChange => {
-    if (via !== 'followers') return change;
-    return { ...change, images: listWorkloadImages(otherItems.find((item) => item.ref === change.ref)?.next ?? null) };
-  };
+  const { items, deletions, permissions, autoscaled, configHooks } = comparison;
+  const plannedChanges = planChanges(planning, desiredRelease, comparison, routeKinds);
+  const { changes, copies, named, canaries } = plannedChanges;
+  const isFirst = isFirstRelease(planning, desiredRelease);
+  const others =
+    via === 'followers' || isFirst
+      ? NO_OTHER_DEPLOYMENTS
+      : findAffectedOtherDeployments(planning, { ...plannedChanges, items });
 
-  const isFirst = via !== 'followers' && (stable === null || (record?.isFirst === true && record.isComplete !== true));
-  const hasNewVersion = hasNewPodVersion(planning, desiredRelease, main);
-  const hasNewConfig = ordering.changes.some(({ when }) => when === 'canary');
-  const stableChange: ApplicationChange = {
-    ref,
-    action: stable === null ? 'create' : 'update',
-    when: hasNewVersion || hasNewConfig ? 'canary' : 'after',
+  const migrations = withTestedHooksDeferred(comparison.migrations, copies);
+  const extensions = listExtensions(items, changes);
+  const { keptConfig = [] } = deletions;
+  const keyOwner = desiredRelease.keyOwner ?? (spec.group && stable?.metadata.name);
+  const plan: PlannedApplication = {
+    ...{ via, digest, changes, migrations, copies },
+    ...(undoes !== undefined && { undoes }),
+    ...(helm !== undefined && { helm }),
+    ...(isFirst && { isFirst }),
+    ...(keptConfig.length > 0 && { keptConfig }),
+    ...(extensions.length > 0 && { extensions }),
+    ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
+    ...(spec.group !== undefined && { group: spec.group }),
+    ...(keyOwner !== undefined && { keyOwner }),
+    ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
+    ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
   };
-  const changes: ApplicationChange[] = [];
-  if (stableChange.when === 'canary' || main?.request != null || isFirst) changes.push(stableChange);
-  for (const change of [...ordering.changes, ...retriedChanges]) changes.push(withFollowerImages(change));
-  for (const deletedRef of comparison.deletions.deleted)
-    changes.push({ ref: deletedRef, action: 'delete', when: 'last' });
-
-  const { migrations } = comparison;
   const hasNewJobs =
-    !hasSameReleaseDigest(desiredRelease, record?.digest) && migrations.some(({ isHook }) => isHook !== true);
+    !hasSameReleaseDigest(desiredRelease, readReleaseRecord(stable)?.digest) &&
+    migrations.some(({ isHook }) => isHook !== true);
+  const hasChangedObjects = changes.some(({ when }) => via !== 'followers' || when !== 'canary');
+  const hasChanges =
+    desiredRelease.isDue === true || isRetryOfIncompleteRelease(planning) || hasNewJobs || hasChangedObjects;
   const warnings = [
     ...(desiredRelease.warnings ?? []),
-    ...comparison.deletions.warnings,
-    ...checkHooksReplacingStableConfig(planning, migrations),
+    ...deletions.warnings,
+    ...checkHooksReplacingStableConfig(
+      named.map(({ live }) => live),
+      configHooks,
+      plan,
+    ),
+    ...autoscaled.flatMap((workload) => checkAutoscaledReplicas(desiredRelease, workload)),
+    ...(via === 'apply' ? checkFieldsOfOtherApplyManagers(items) : []),
+    ...checkRollbackKeepsMigrations(planning),
+    ...others.warnings,
+    ...checkJobSchedule(desiredRelease, plan),
   ];
-  const earlierMigrations = record?.migrations ?? [];
-  if (spec.command === 'rollback' && earlierMigrations.length > 0)
-    warnings.push(
-      buildRollbackIncompleteFinding(
-        `undo the migration ${earlierMigrations.join(', ')}`,
-        'Check that the earlier version works with the new schema',
-      ),
-    );
-
-  return {
-    plan: {
-      ...{ via, digest, changes, migrations, copies: ordering.copies },
-      ...(undoes !== undefined && { undoes }),
-      ...(helm !== undefined && { helm }),
-      ...(isFirst && { isFirst }),
-      ...(hasNewConfig && !hasNewVersion && { restartsStable: true }),
-    },
-    items: comparison.items,
-    main: undoes === undefined ? (main?.next ?? null) : null,
-    hasChanges:
-      desiredRelease.isDue === true ||
-      isRetry ||
-      hasNewJobs ||
-      changes.some((change) => change !== stableChange || via !== 'followers'),
-    warnings,
-    permissions: comparison.permissions,
-  };
+  return { plan, items, configHooks, named, canaries, hasChanges, warnings, permissions };
 };
 
 /**
@@ -184,8 +170,11 @@ export const planMultiObjectRelease = async (
   if (!comparison.ok) return comparison;
   const applicationPlan = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds);
   const { changes, migrations, copies } = applicationPlan.plan;
-  if (changes.length <= MAX_APPLICATION_CHANGES && Math.max(migrations.length, copies.length) <= 200)
-    return ok(applicationPlan);
+  if (changes.length <= MAX_APPLICATION_CHANGES && Math.max(migrations.length, copies.length) <= 200) {
+    const movingTags = await planMovingTags(planning, applicationPlan);
+    const warnings = [...applicationPlan.warnings, ...movingTags.findings, ...checkLatePrerequisites(applicationPlan)];
+    return ok({ ...applicationPlan, plan: { ...applicationPlan.plan, ...movingTags.fields }, warnings });
+  }
   const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
   return problem([
     createFinding('application-too-large', desiredResult.value.via, message, 'Release a part of it in a separate step'),
@@ -196,11 +185,11 @@ export const planMultiObjectRelease = async (
  * Adapts the plan of a release that has nothing for a canary to test. Helm runs the chart's hooks itself in that case,
  * unless a hook may hold data.
  */
-export const toPlanWithoutCanary = (plan: PlannedApplication, deployment: string): PlannedApplication => {
+export const toPlanWithoutCanary = (plan: PlannedApplication, deployments: readonly string[]): PlannedApplication => {
   const runsHooks = plan.helm?.guardsHooks === true;
   const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
   const isStableDeploymentChange = ({ ref }: ApplicationChange): boolean =>
-    ref.kind === 'Deployment' && ref.name === deployment;
+    ref.kind === 'Deployment' && deployments.includes(ref.name);
   const adoptsObjects = plan.changes.some(({ action, when }) => action === 'update' && when === 'before');
   const writesBeforeUpgrade = plan.via !== 'helm' || migrations.length > 0 || adoptsObjects;
   const changes = plan.changes
@@ -221,6 +210,8 @@ export const toPlanWithoutCanary = (plan: PlannedApplication, deployment: string
     migrations,
     changes: orderedChanges,
     copies: migrations.length === 0 ? [] : plan.copies,
+    extensions:
+      plan.extensions?.filter(({ kind }) => migrations.length > 0 || kind === 'CustomResourceDefinition') ?? [],
   };
   if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
   // If the action writes no object before `helm upgrade`, Helm may generate the chart's random values itself. The

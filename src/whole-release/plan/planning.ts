@@ -1,29 +1,40 @@
-// Types for planning a release of several objects, such as a Helm chart or a folder of manifests.
+// The context for planning a release of several objects, such as a Helm chart or a folder of manifests.
 import type { Finding } from '../../findings/finding.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
+import { createListRef } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../model/application.ts';
 import type { Spec } from '../../model/spec.ts';
+import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
+import { ok, problem } from '../../util/units.ts';
 import type { Application } from '../application.ts';
 import type { HelmRelease } from '../helm/release.ts';
-import type { ReleaseSource } from '../source.ts';
+import type { ReleaseSource, ResultOrFindings } from '../source.ts';
 
 export interface PlanningContext {
   readonly application: Application;
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
-  /** The live stable Deployment, or null if it does not exist yet. */
+  /** The first Deployment in `deployment` that has been released, or else that exists. Null if none exists yet. */
   readonly stable: KubeObject | null;
+  /** The live Deployments of the namespace. */
+  readonly deployments: readonly KubeObject[];
+  /** The live Services of the namespace. */
+  readonly services: readonly KubeObject[];
   readonly signal: AbortSignal;
 }
 
-export interface DesiredRelease extends ReleaseSource, Pick<PlannedApplication, 'via' | 'undoes' | 'helm' | 'isFirst'> {
+export interface DesiredRelease
+  extends ReleaseSource,
+    Pick<PlannedApplication, 'via' | 'undoes' | 'keyOwner' | 'helm' | 'isFirst'> {
   /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
   readonly installed?: readonly KubeObject[];
   /** The rendered chart, or the revision that a rollback restores. */
   readonly rendered?: HelmRelease;
+  /** The ConfigMaps and Secrets that are Helm hooks, and that the app may read. */
+  readonly configHooks?: readonly KubeObject[];
   readonly wasServerSide?: boolean;
   /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver?: (live: KubeObject) => boolean;
@@ -31,3 +42,14 @@ export interface DesiredRelease extends ReleaseSource, Pick<PlannedApplication, 
   readonly isDue?: boolean;
   readonly warnings?: readonly Finding[];
 }
+
+/** Lists the objects of a kind. Without permission the list is empty, and the pre-flight checks report that. */
+export const listLiveObjects = async (
+  { application: { cluster }, namespace, signal }: Pick<PlanningContext, 'application' | 'namespace' | 'signal'>,
+  kind: ResourceKind,
+): Promise<ResultOrFindings<readonly KubeObject[]>> => {
+  const result = await cluster.list(createListRef(kind, namespace), signal);
+  if (result.kind === 'ok') return ok(result.value);
+  if (result.kind === 'missing' || result.kind === 'forbidden') return ok([]);
+  return problem([toApiErrorFinding(result, `${kind.plural} in ${namespace}`, cluster.server)]);
+};

@@ -1,6 +1,11 @@
 // Finds previously applied objects that are no longer in the manifests.
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import {
+  type ConfigName,
+  isSameConfigMapOrSecret,
+  listReferencedConfigMapsAndSecrets,
+} from '../../kube/objects/config-names.ts';
+import {
   CONFIG_MAP,
   createListRef,
   createObjectRef,
@@ -17,15 +22,18 @@ import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
 import { readLastAppliedConfig } from '../objects/apply.ts';
-import { FOLLOWER_KINDS } from '../objects/workloads.ts';
+import { readReleaseRecord } from '../objects/record.ts';
+import { FOLLOWER_KINDS, getWorkloadPodSpec } from '../objects/workloads.ts';
 import type { ResultOrFindings } from '../source.ts';
 import { findReasonToKeepObject } from '../tasks/delete.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
-import type { PlanningContext } from './planning.ts';
+import type { PlannedObject } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
 
 export interface Deletions {
   readonly deleted: readonly ObjectRef[];
   readonly warnings: readonly Finding[];
+  readonly keptConfig?: readonly ConfigName[];
 }
 
 /** `prune` always searches these kinds, even if the manifests no longer contain any of them. */
@@ -64,12 +72,41 @@ const buildObjectNotPrunedFinding = (reason: string, refs: readonly ObjectRef[])
   );
 
 /**
+ * Lists the ConfigMaps and Secrets that only the previous version's pods read, such as the last output of a Kustomize
+ * generator. If the same release runs again, those pods are gone, so the list comes from its record.
+ */
+export const listConfigForRollback = (
+  { stable, namespace }: PlanningContext,
+  { digest }: DesiredRelease,
+  items: readonly PlannedObject[],
+): readonly ConfigName[] => {
+  const listConfig = (version: 'live' | 'next'): readonly ConfigName[] =>
+    items
+      .filter(({ ref }) => ref.namespace === namespace)
+      .flatMap((item) => listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(item[version])));
+  const nextConfig = listConfig('next');
+  const droppedConfig = listConfig('live').filter(
+    (config) => !nextConfig.some((other) => isSameConfigMapOrSecret(config, other)),
+  );
+  const record = readReleaseRecord(stable);
+  return record?.digest === digest ? [...droppedConfig, ...(record.keptConfig ?? [])] : droppedConfig;
+};
+
+const buildKeptConfigFinding = ({ kind, name }: ConfigName): Finding =>
+  createFinding(
+    'prune-keeps-previous-config',
+    'prune',
+    `${kind} ${name} stays until the next release, because \`command: rollback\` needs it`,
+  );
+
+/**
  * Finds the objects to prune in the release's namespace. The search also covers kinds that are in the manifests but
  * that kubectl would not prune. Obsolete objects of those kinds are kept, and reported in a warning.
  */
 export const planPruning = async (
   { application, namespace, signal }: PlanningContext,
   releasedRefs: readonly ObjectRef[],
+  rollbackConfig: readonly ConfigName[],
 ): Promise<ResultOrFindings<Deletions>> => {
   const { cluster, spec } = application;
   const selector = spec?.prune ?? null;
@@ -90,6 +127,7 @@ export const planPruning = async (
 
   const errors: Finding[] = [];
   const deleted: ObjectRef[] = [];
+  const keptConfig: ConfigName[] = [];
   const keptByReason = new Map<string, ObjectRef[]>();
   for (const { type, answer } of lists) {
     if (answer.kind === 'missing') continue;
@@ -102,6 +140,11 @@ export const planPruning = async (
       const isReleased = namespacedRefs.some((ref) => ref.kind === type.kind && ref.name === name);
       if (isReleased || readLastAppliedConfig(live) === null || ownerReferences.length > 0) continue;
       const ref = createObjectRef(type, namespace, name);
+      const config = rollbackConfig.find((candidate) => isSameConfigMapOrSecret(candidate, ref));
+      if (config !== undefined) {
+        keptConfig.push({ kind: config.kind, name });
+        continue;
+      }
       let reason: string | null = 'kubectl does not prune its kind';
       // A running Job is still planned for pruning, because it may have ended by the time it is deleted.
       if (isObjectPrunable(live))
@@ -113,6 +156,10 @@ export const planPruning = async (
   if (errors.length > 0) return problem(errors);
   return ok({
     deleted,
-    warnings: [...keptByReason].map(([reason, refs]) => buildObjectNotPrunedFinding(reason, refs)),
+    keptConfig,
+    warnings: [
+      ...[...keptByReason].map(([reason, refs]) => buildObjectNotPrunedFinding(reason, refs)),
+      ...keptConfig.map(buildKeptConfigFinding),
+    ],
   });
 };

@@ -9,11 +9,13 @@ import {
   type ObjectRef,
 } from '../../kube/objects/objects.ts';
 import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
+import { listNamedDeployments } from '../../model/group.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
 import { readLastAppliedConfig, simulateKubectlApply } from '../objects/apply.ts';
-import { readPreviousObjectFromAnnotation } from '../objects/previous.ts';
+import { readPreviousObjectFromAnnotation, wasChangedByRelease } from '../objects/previous.ts';
+import { readReleaseRecord } from '../objects/record.ts';
 import { computeReleaseDigest, type ResultOrFindings } from '../source.ts';
 import { readRollbackEncryptionKeySecret } from '../tasks/rollback-key.ts';
 import { isSameKubeObject } from './compare.ts';
@@ -23,11 +25,23 @@ import type { DesiredRelease, PlanningContext } from './planning.ts';
 export const buildRollbackIncompleteFinding = (skippedAction: string, advice: string): Finding =>
   createFinding('rollback-incomplete', 'command', `The rollback does not ${skippedAction}`, advice);
 
+export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
+  createFinding(
+    'rollback-released-apart',
+    'deployment',
+    `The last release of ${names.join(', ')} was not made together with the other Deployments`,
+    `Roll back ${names.join(', ')} in a separate step first, or release the earlier commit`,
+  );
+
 export const buildRollbackFromLastReleaseRecord = async (
-  { application: { cluster }, spec, namespace, rolloutId, signal }: PlanningContext,
+  { application: { cluster }, spec, namespace, rolloutId, signal, deployments }: PlanningContext,
   record: ReleaseRecord,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
-  const key = await readRollbackEncryptionKeySecret(cluster, createObjectRef(DEPLOYMENT, namespace, spec.deployment));
+  const { keyOwner } = record;
+  const key = await readRollbackEncryptionKeySecret(
+    cluster,
+    createObjectRef(DEPLOYMENT, namespace, keyOwner ?? spec.deployment),
+  );
   if (key.kind !== 'ok') return problem([toApiErrorFinding(key, 'the rollback key', cluster.server)]);
   const updatedChanges = record.changes.filter(({ action }) => action === 'update' || action === 'restart');
   const reads = await mapInBatches(updatedChanges, async (change) => ({
@@ -40,17 +54,27 @@ export const buildRollbackFromLastReleaseRecord = async (
       readErrors.push(toApiErrorFinding(answer, formatObjectRef(ref), cluster.server));
   if (readErrors.length > 0) return problem(readErrors);
 
+  const named = listNamedDeployments(spec);
+  const releasedApart = deployments
+    .filter((live) => named.includes(live.metadata.name) && readReleaseRecord(live)?.digest !== record.digest)
+    .filter((live) => record.group?.includes(live.metadata.name) || !wasChangedByRelease(live, record.digest))
+    .map(({ metadata }) => metadata.name);
+  if (releasedApart.length > 0) return problem([buildReleasedApartFinding(releasedApart)]);
+
   const objects: KubeObject[] = [];
   const unrestoredRefs: ObjectRef[] = [];
-  for (const { ref, action, answer } of reads) {
+  for (const { ref, action, when, answer } of reads) {
+    const hadCanary = ref.kind === 'Deployment' && when === 'canary';
+    // Stable's earlier pod template comes from its ReplicaSet.
+    const isStable = hadCanary && named.includes(ref.name);
     let previous: KubeObject | null = null;
     if (answer.kind === 'ok') {
       previous = readPreviousObjectFromAnnotation(answer.value, { digest: record.digest, key: key.value });
-      if (previous === null && action === 'restart') previous = readLastAppliedConfig(answer.value);
+      if (previous === null && (action === 'restart' || (hadCanary && !isStable)))
+        previous = readLastAppliedConfig(answer.value);
     }
     if (previous !== null) objects.push(previous);
-    else if (action === 'update' && !(ref.kind === 'Deployment' && record.via === 'followers'))
-      unrestoredRefs.push(ref);
+    else if (action === 'update' && !isStable) unrestoredRefs.push(ref);
   }
   const listChangedRefs = (action: ApplicationChange['action']): readonly ObjectRef[] =>
     record.changes.filter((change) => change.action === action).map(({ ref }) => ref);
@@ -72,6 +96,7 @@ export const buildRollbackFromLastReleaseRecord = async (
     via: record.via,
     digest: computeReleaseDigest(rolloutId),
     undoes: record.digest,
+    ...(keyOwner !== undefined && { keyOwner }),
     objects: objects.filter(
       (object, index) => objects.findIndex((other) => isSameKubeObject('', object, other)) === index,
     ),

@@ -27,7 +27,7 @@ import { readPreviousObjectFromAnnotation } from '../objects/previous.ts';
 import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import { deleteObjectIfSafe } from './delete.ts';
 import { buildApplyRequest, createDesiredManifestLookup } from './objects.ts';
-import { findHelmClientForPlannedRelease, findObjectByRef } from './release-files.ts';
+import { findObjectByRef, loadInstalledObjects } from './release-files.ts';
 import { loadRollbackEncryptionKey } from './rollback-key.ts';
 import {
   buildTaskKey,
@@ -69,7 +69,7 @@ const pickConfigContent = ({ data, binaryData, stringData, type }: KubeObject): 
  * Creates the canary's copy of a changed ConfigMap or Secret. With `apply`, the copy also stores the new manifest in an
  * annotation, so that a workflow job without the manifest files can apply it at promotion.
  */
-export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, copy }: ConfigCopy): Task => {
+export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, copy, isHook }: ConfigCopy): Task => {
   const original = buildConfigMapOrSecretRef(context, kind, name);
   const ref = buildConfigMapOrSecretRef(context, kind, copy);
   const buildConfigCopy = (
@@ -77,8 +77,10 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
     live: KubeObject | null,
     installed: readonly KubeObject[],
   ): KubeObject => {
-    const lastApplied =
-      context.plan.via === 'helm' ? findObjectByRef(installed, original, ref.namespace) : readLastAppliedConfig(live);
+    const mergeIntoOriginal = (liveOriginal: KubeObject): KubeObject =>
+      context.plan.via === 'helm'
+        ? threeWayMerge(findObjectByRef(installed, original, ref.namespace) ?? {}, desired, liveOriginal)
+        : simulateKubectlApply(desired, liveOriginal);
     const annotations: Record<string, string> = {};
     if (context.plan.via !== 'helm')
       annotations[LAST_APPLIED_ANNOTATION] =
@@ -94,20 +96,17 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
       apiVersion: 'v1',
       kind,
       metadata,
-      ...pickConfigContent(live === null ? desired : threeWayMerge(lastApplied ?? {}, desired, live)),
+      ...pickConfigContent(live === null || isHook ? desired : mergeIntoOriginal(live)),
     };
   };
   const createConfigCopy = async (): Promise<TaskResult> => {
-    const revision = context.plan.helm?.revision ?? 0;
-    const helm = revision === 0 ? null : findHelmClientForPlannedRelease(context);
-    const installed = helm === null ? null : await context.application.readRevision(helm, revision);
     const getDesiredObject = await createDesiredManifestLookup(context, original);
     if (!getDesiredObject.ok) return getDesiredObject.problem;
     const live = await readLiveObject(context, original);
     if (!live.ok) return live.problem;
 
     const desired = getDesiredObject.value(live.value) ?? live.value;
-    const installedObjects = installed?.ok ? installed.value.objects : [];
+    const installedObjects = await loadInstalledObjects(context);
     const buildCopyRequest = (existing: KubeObject | null): WriteRequest | null => {
       if (existing !== null || desired === null) return null;
       return buildCreateObjectRequest(ref, buildConfigCopy(desired, live.value, installedObjects));
@@ -136,13 +135,7 @@ export const buildPromoteConfigCopyTask = (context: TaskContext, { kind, name, c
       `Applied ${formatObjectName(ref)}`,
     );
   };
-  return {
-    key: buildTaskKey('promote', ref),
-    run: async () => {
-      const result = await applyCopyToOriginal();
-      return result.kind === 'failed' ? { ...result, undoes: true } : result;
-    },
-  };
+  return { key: buildTaskKey('promote', ref), run: applyCopyToOriginal };
 };
 
 export const buildRevertConfigTask = (context: TaskContext, { kind, name }: ConfigCopy, wasPromoted: boolean): Task => {

@@ -3,6 +3,7 @@
 import { getApiGroup, type KubeObject, type ObjectRef, type WriteRequest } from '../../kube/objects/objects.ts';
 import type { ApplicationChange } from '../../model/application.ts';
 import { mapInBatches } from '../../util/batches.ts';
+import { ok } from '../../util/units.ts';
 import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
 import {
   buildWriteRequestAsHelmFieldManager,
@@ -25,6 +26,7 @@ import {
 import { getWorkloadPodTemplate } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { loadReleaseObject } from './release-files.ts';
+import type { TaskInput } from './task.ts';
 import {
   buildTaskKey,
   createApiTimeoutSignal,
@@ -171,6 +173,15 @@ export const formatObjectNames = (refs: readonly ObjectRef[]): string => {
     : names.join(', ');
 };
 
+export const isEveryStableOnOldVersion = async (context: TaskContext): Promise<TaskInput<boolean>> => {
+  for (const { target, stableTemplate } of context.members) {
+    const stable = await readLiveObject(context, { ...context.stable, name: target.deployment });
+    if (!stable.ok) return stable;
+    if (hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable.value)) !== stableTemplate) return ok(false);
+  }
+  return ok(true);
+};
+
 /**
  * Reports the new objects that remain after a rollback. No deletion is suggested if stable was deployed manually in the
  * meantime, because it may use them.
@@ -181,13 +192,9 @@ export const buildReportObjectsLeftByRollbackTask = (
 ): Task => ({
   key: 'report-early-objects',
   run: async () => {
-    const stable = await readLiveObject(context, context.stable);
-    if (!stable.ok) return stable.problem;
-    if (
-      context.rollout !== null &&
-      hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable.value)) !== context.rollout.stableTemplate
-    )
-      return TASK_DONE;
+    const isOldVersion = await isEveryStableOnOldVersion(context);
+    if (!isOldVersion.ok) return isOldVersion.problem;
+    if (!isOldVersion.value) return TASK_DONE;
     const results = await mapInBatches(changes, async ({ ref }) => ({
       ref,
       answer: await context.application.cluster.read(ref, createApiTimeoutSignal()),

@@ -25,7 +25,7 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
+export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
   writeWithConflictRetry(context, ref, (live) => live && buildPatchToRemoveOwnFieldManager(ref, live));
 
 /**

@@ -3,6 +3,7 @@ import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../model/application.ts';
+import { listTargetPortMoves } from '../../model/service-ports.ts';
 import { asString, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
 import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
@@ -22,6 +23,7 @@ import { formatObjectName } from '../plan/compare.ts';
 import { listManifestObjects, type ReleaseSource } from '../source.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
+import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
 import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
 import {
@@ -51,17 +53,36 @@ const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boole
   hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplate &&
   stableRunsAnalysedImages(context, stable);
 
+const hasHelmMadeRevision = async (context: TaskContext, helmPlan: HelmPlan): Promise<boolean> => {
+  const history = await findHelmClientForPlannedRelease(context)?.readHistory();
+  if (history?.ok) return history.value.some(({ number }) => number > helmPlan.revision);
+  const earlierRun = await waitForEarlierHelmRun(context, helmPlan);
+  return earlierRun.ok && earlierRun.value.ownRevision !== null;
+};
+
 /**
  * Reads stable after a failed Helm command, to find out which version it runs. Helm's exit code does not show that.
  * `--atomic` may have restored the old version, or `--wait` may have failed on another workload after stable was
- * updated.
+ * updated. If only some of several Deployments were updated, all go back.
  */
 const classifyHelmFailure = async (context: TaskContext, text: string): Promise<TaskResult> => {
-  const stable = await readLiveObject(context, context.stable);
-  if (!stable.ok) return stable.problem;
-  if (context.rollout !== null && isStableUpdated(context, stable.value))
-    return { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason };
-  return { ...createTaskFailure('promote-failed', text), undoes: true };
+  const undoResult = { ...createTaskFailure('promote-failed', text), undoes: true } as const;
+  if (context.rollout === null) return undoResult;
+  // If Helm runs last, stable has the new version even if Helm never began. It should not be ahead of Helm's history,
+  // but it has all traffic by now, so moving a port back would lose requests.
+  if (context.plan.helm?.ownsRoute && !(await hasHelmMadeRevision(context, context.plan.helm))) {
+    const portChanges = context.members.flatMap(({ target }) => target.application?.portChanges ?? []);
+    if (portChanges.flatMap(listTargetPortMoves).length === 0) return undoResult;
+    const advice =
+      'Stable keeps the new version, because its port has moved. Helm has no revision for it, so complete this release before any rollback';
+    return { kind: 'done', failure: createTaskFailure('release-incomplete', `${text}. ${advice}`).reason };
+  }
+  for (const rollout of context.members) {
+    const stable = await readLiveObject(context, { ...context.stable, name: rollout.target.deployment });
+    if (!stable.ok) return stable.problem;
+    if (!isStableUpdated({ ...context, rollout }, stable.value)) return undoResult;
+  }
+  return { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason };
 };
 
 /**
@@ -207,29 +228,33 @@ const rollBackHelmRelease = async (
     .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
     .map(({ ref }) => ref);
   for (const ref of keptRefs) context.log(`Keeping ${formatObjectName(ref)}, which \`helm rollback\` would delete`);
-  return runWithTemporaryKeepPolicy(context, keptRefs, () =>
+  const autoscaled = await readAutoscaledWorkloads(context);
+  if (!autoscaled.ok) return autoscaled.problem;
+  const result = await runWithTemporaryKeepPolicy(context, keptRefs, () =>
     runHelmRollbackWithRetry(context, helm, rollback, current.value, target.value),
   );
+  const correction = await correctWorkloadsAfterRollback(context, autoscaled.value);
+  return correction.kind === 'done' ? result : correction;
 };
 
 /**
- * Renders the chart with the random values, such as passwords, that it generated during planning. Returns null if no
- * substitution is needed, because Helm's own rendering already has those values.
+ * Renders the chart with the random values, such as passwords, that it generated during planning, and with the current
+ * size of autoscaled workloads. Returns null if Helm's own rendering already has those values.
  */
-const renderChartWithSavedGeneratedValues = async (
+const renderChartWithKeptValues = async (
   context: TaskContext,
   helm: HelmClient,
-  { chart }: ReleaseSource,
+  { chart, objects }: ReleaseSource,
+  autoscaled: readonly LiveObject[],
 ): AsyncHelmResult<RenderedManifests | null> => {
-  if (chart === undefined || context.plan.helm?.hasGenerated !== true) return ok(null);
+  const resized = listResizedDocuments(context, objects, autoscaled);
+  const generated = context.plan.helm?.hasGenerated === true ? (chart?.generated ?? []) : [];
+  const documents = [...resized, ...generated.filter(({ id }) => !resized.some((document) => document.id === id))];
+  if (chart === undefined || documents.length === 0) return ok(null);
   const renderResult = await helm.render(chart.isInstall);
   if (!renderResult.ok) return renderResult;
   if (renderResult.value === null) return ok(null);
-  const release = await restoreSavedDocumentsInHelmRelease(
-    context.application.tools,
-    renderResult.value,
-    chart.generated,
-  );
+  const release = await restoreSavedDocumentsInHelmRelease(context.application.tools, renderResult.value, documents);
   if (release === renderResult.value) return ok(null);
   return ok({
     manifest: release.manifest,
@@ -248,11 +273,13 @@ const upgradeHelmRelease = async (
   const conflictResult = await resolveFieldConflicts(context, helm, objects);
   if (conflictResult.kind !== 'done') return conflictResult;
 
+  const autoscaled = await readAutoscaledWorkloads(context);
+  if (!autoscaled.ok) return autoscaled.problem;
   const runsHooks = context.plan.helm?.guardsHooks !== true && !context.plan.migrations.some(({ isHook }) => isHook);
   const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
   const invokeHelmUpgrade = (): Promise<TaskResult> =>
     annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
-      const rendering = await renderChartWithSavedGeneratedValues(context, helm, source.value);
+      const rendering = await renderChartWithKeptValues(context, helm, source.value, autoscaled.value);
       return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
     });
   if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
@@ -333,9 +360,17 @@ const adoptHelmPodTemplate = async (context: TaskContext): Promise<TaskResult> =
   return { kind: 'done', template: template as Json, note };
 };
 
+export const buildAdoptTemplateTask = (context: TaskContext): Task => ({
+  key: 'adopt',
+  run: () => adoptHelmPodTemplate(context),
+});
+
 export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => {
   const tasks: Task[] = [{ key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) }];
-  if (context.rollout !== null) tasks.push({ key: 'adopt', run: () => adoptHelmPodTemplate(context) });
+  const { pins } = context.plan;
+  if (pins !== undefined)
+    tasks.push({ key: 'pin-images', run: () => correctWorkloadsAfterRollback(context, [], pins) });
+  if (context.rollout !== null) tasks.push(buildAdoptTemplateTask(context));
   return tasks;
 };
 

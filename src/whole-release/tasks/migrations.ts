@@ -55,7 +55,7 @@ const belongsToMigration = (live: KubeObject, { mark }: PlannedMigration): boole
  */
 const buildMigrationManifest = (
   context: TaskContext,
-  { ref, mark }: PlannedMigration,
+  { ref, mark, when }: PlannedMigration,
   { object, origin }: SourceMigration,
 ): KubeObject => {
   const baseObject =
@@ -66,13 +66,17 @@ const buildMigrationManifest = (
     [MIGRATION_ANNOTATION]: mark,
     [CREATED_BY_ANNOTATION]: context.rolloutId,
   });
+  // Helm runs a pre-upgrade hook before it writes the chart's ordinary config, so such a hook sees only new hooks.
+  const copies = context.plan.copies.filter(
+    ({ isHook }) => when === 'before' && (isHook || context.plan.via !== 'helm'),
+  );
+  if (ref.kind === 'Pod')
+    return { ...annotatedObject, spec: withReferencesToConfigCopies(asRecord(annotatedObject['spec']), copies) };
   if (!isJobKind(ref)) return annotatedObject;
   const { ttlSecondsAfterFinished: _ttl, ...spec } = asRecord(annotatedObject['spec']);
   const job = { ...annotatedObject, spec };
-  const podSpec =
-    context.plan.via === 'helm'
-      ? getWorkloadPodSpec(job)
-      : withReferencesToConfigCopies(getWorkloadPodSpec(job), context.plan.copies);
+  const podSpec = withReferencesToConfigCopies(getWorkloadPodSpec(job), copies);
+  if (origin === 'hook') return withWorkloadPodSpec(job, podSpec);
   if (toCanonicalJson(podSpec) === toCanonicalJson(getWorkloadPodSpec(job))) return job;
   return withAddedAnnotations(withWorkloadPodSpec(job, podSpec), { [READS_COPIES_ANNOTATION]: 'true' });
 };
@@ -160,8 +164,11 @@ const startMigration = async (
       const result = await checkExistingMigrationRun(context, migration, earlierObject, elapsedMs);
       if (result !== null) return result;
     } else {
-      if (!replaces || belongsToMigration(earlierObject, migration)) return TASK_DONE;
-      reasonToKeep = await findReasonToKeepObject(context.application, earlierObject);
+      if (belongsToMigration(earlierObject, migration)) return TASK_DONE;
+      // Helm 4 updates an existing hook that its policy does not delete. Helm 3 would fail.
+      reasonToKeep = replaces
+        ? await findReasonToKeepObject(context.application, earlierObject)
+        : 'its delete policy keeps it';
       // An existing volume or claim is left unchanged, because nearly all of its spec is immutable.
       if (reasonToKeep !== null && ref.kind.startsWith('PersistentVolume')) return TASK_DONE;
     }

@@ -1,5 +1,11 @@
 // Tasks that apply, restart or prune one object of the release.
-import { createListRef, type KubeObject, type ObjectRef, type WriteRequest } from '../../kube/objects/objects.ts';
+import {
+  createListRef,
+  type KubeObject,
+  type ObjectRef,
+  toCacheKey,
+  type WriteRequest,
+} from '../../kube/objects/objects.ts';
 import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
 import { toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok } from '../../util/units.ts';
@@ -18,7 +24,13 @@ import {
   withPreviousVersionAnnotation,
 } from '../objects/previous.ts';
 import { CONFIG_VERSION_ANNOTATION, RELEASE_RECORD_ANNOTATION } from '../objects/record.ts';
-import { listWorkloadImages, withPodTemplateAnnotation, withWorkloadImages } from '../objects/workloads.ts';
+import { withAutoscaledReplicas } from '../objects/replicas.ts';
+import {
+  listWorkloadImages,
+  withPinnedImages,
+  withPodTemplateAnnotation,
+  withWorkloadImages,
+} from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { isObjectPrunable } from '../plan/prune.ts';
 import { deleteObjectIfSafe } from './delete.ts';
@@ -66,16 +78,19 @@ export const createDesiredManifestLookup = async (
  * template is already the new one, and its ReplicaSet has the old one.
  */
 export const buildApplyRequest = (
-  { plan, stable }: TaskContext,
+  { plan, stable, members }: TaskContext,
   ref: ObjectRef,
   desired: KubeObject,
   live: KubeObject | null,
   key: Uint8Array | null,
 ): WriteRequest | null => {
   if (live === null) return buildCreateObjectRequest(ref, withLastAppliedAnnotation(desired));
-  const next = simulateKubectlApply(desired, live);
+  const applied = withPinnedImages(simulateKubectlApply(desired, live), plan.pins);
+  const isAutoscaled = plan.autoscaled?.some((other) => toCacheKey(other) === toCacheKey(ref));
+  const next = isAutoscaled ? withAutoscaledReplicas(applied, live) : applied;
   if (buildMergePatchRequest(ref, live, next) === null) return null;
-  const isStable = ref.kind === stable.kind && ref.name === stable.name;
+  const stableNames = [stable.name, ...members.map(({ target }) => target.deployment)];
+  const isStable = ref.kind === stable.kind && stableNames.includes(ref.name);
   const previous = readLastAppliedConfig(live) ?? (isStable ? null : withoutServerSetFields(live));
   return buildMergePatchRequest(
     ref,

@@ -9,8 +9,14 @@ import { asRecord, asString, parseJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
-import { withNameAndNamespace } from '../plan/compare.ts';
-import { hasSameReleaseDigest, type ReleaseSource, withHooksAsMigrations } from '../source.ts';
+import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import {
+  hasSameReleaseDigest,
+  listConfigHooks,
+  listManifestObjects,
+  type ReleaseSource,
+  withHooksAsMigrations,
+} from '../source.ts';
 import {
   createTaskFailure,
   readLiveObject,
@@ -129,21 +135,33 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
   const rollbackRevision = context.plan.helm?.rollbackTo;
   if (rollbackRevision === undefined) {
     const source = await loadReleaseSource(context);
-    return source.ok ? ok(source.value.objects) : source;
+    if (!source.ok) return source;
+    return ok([...listConfigHooks(source.value.chart?.hooks), ...listManifestObjects(source.value)]);
   }
   const helm = findHelmClientForPlannedRelease(context);
   if (helm !== null) {
     const revision = await context.application.readRevision(helm, rollbackRevision);
-    if (revision.ok) return ok(revision.value.objects);
+    if (revision.ok) return ok([...revision.value.configHooks, ...revision.value.objects]);
   }
   return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+};
+
+/** Loads the objects of the Helm revision that was the latest at planning. The list is empty if there is none. */
+export const loadInstalledObjects = async (context: TaskContext): Promise<readonly KubeObject[]> => {
+  const revision = context.plan.helm?.revision ?? 0;
+  const helm = revision === 0 ? null : findHelmClientForPlannedRelease(context);
+  const installed = helm === null ? null : await context.application.readRevision(helm, revision);
+  return installed?.ok ? installed.value.objects : [];
 };
 
 /** Loads one object of the release, with the name and namespace of `ref`. */
 export const loadReleaseObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskInput<KubeObject>> => {
   const objects = await loadReleaseObjects(context);
   if (!objects.ok) return objects;
-  const object = findObjectByRef(objects.value, ref, context.stable.namespace);
+  const candidates = objects.value.filter(
+    (object) => object.metadata.name || generateObjectName(object, objects.value, context.rolloutId) === ref.name,
+  );
+  const object = findObjectByRef(candidates, ref, context.stable.namespace);
   if (object === undefined)
     return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
   return ok(withNameAndNamespace(object, ref));

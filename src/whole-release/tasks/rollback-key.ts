@@ -21,6 +21,11 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
+const getKeyOwnerRef = ({ stable, plan }: TaskContext): ObjectRef => ({
+  ...stable,
+  name: plan.keyOwner ?? stable.name,
+});
+
 const buildEncryptionKeySecretRef = ({ namespace, name }: ObjectRef): ObjectRef =>
   createObjectRef(SECRET, namespace, truncateNameWithHash(`${name}-rollback-key`, 253));
 
@@ -47,17 +52,18 @@ export const readRollbackEncryptionKeySecret = async (
  */
 export const loadRollbackEncryptionKey = async (context: TaskContext): Promise<TaskInput<Uint8Array | null>> => {
   if (context.plan.via !== 'apply') return ok(null);
-  const key = await readRollbackEncryptionKeySecret(context.application.cluster, context.stable);
-  if (key.kind !== 'ok') return problem(toTaskErrorResult(context, buildEncryptionKeySecretRef(context.stable), key));
+  const key = await readRollbackEncryptionKeySecret(context.application.cluster, getKeyOwnerRef(context));
+  if (key.kind !== 'ok')
+    return problem(toTaskErrorResult(context, buildEncryptionKeySecretRef(getKeyOwnerRef(context)), key));
   return ok(key.value);
 };
 
 const createRollbackKeyIfMissing = async (context: TaskContext): Promise<TaskResult> => {
-  const stable = await readLiveObject(context, context.stable);
+  const stable = await readLiveObject(context, getKeyOwnerRef(context));
   if (!stable.ok) return stable.problem;
   const owner = stable.value;
   if (owner === null) return TASK_DONE;
-  const ref = buildEncryptionKeySecretRef(context.stable);
+  const ref = buildEncryptionKeySecretRef(getKeyOwnerRef(context));
   return writeWithConflictRetry(context, ref, (live) =>
     live === null ? buildCreateObjectRequest(ref, buildRollbackKeySecret(ref, owner)) : null,
   );

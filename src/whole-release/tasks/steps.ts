@@ -2,6 +2,7 @@
 // `helm`, `apply`, `followers` or `migrations` input.
 import { isSameConfigMapOrSecret } from '../../kube/objects/config-names.ts';
 import type { ObjectRef } from '../../kube/objects/objects.ts';
+import { createObjectRef, SERVICE } from '../../kube/objects/objects.ts';
 import type {
   ApplicationChange,
   ApplicationProgress,
@@ -9,7 +10,10 @@ import type {
   ConfigCopy,
   PlannedMigration,
 } from '../../model/application.ts';
+import type { PortChange } from '../../model/service-ports.ts';
 import { isRollingWorkloadKind } from '../objects/workloads.ts';
+import { buildRetargetServiceTask, buildSetChartStrategyTask } from './before-stable.ts';
+import { buildConfigBackupRef, buildRevertChartConfigTask, listPromoteChartConfigTasks } from './chart-config.ts';
 import {
   buildConfigMapOrSecretRef,
   buildCreateConfigCopyTask,
@@ -22,8 +26,9 @@ import {
   buildRemoveCreatedByAnnotationTask,
   buildReportObjectsLeftByRollbackTask,
 } from './early-objects.ts';
+import { buildEndExtensionTask, listExtensionTasks } from './extensions.ts';
 import { buildRemoveOwnFieldManagerTask } from './hand-over.ts';
-import { buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
+import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { isJobOrPod } from './job-state.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
 import {
@@ -41,7 +46,7 @@ import {
 } from './release-files.ts';
 import { buildWriteReleaseRecordTask } from './release-record.ts';
 import { buildCreateRollbackKeyTask } from './rollback-key.ts';
-import { buildTaskKey, type Task, type TaskContext } from './task.ts';
+import { buildTaskKey, type Task, type TaskContext, undoingOnFailure } from './task.ts';
 
 const listChangesInPhases = (
   { plan }: TaskContext,
@@ -62,29 +67,49 @@ const listMigrationPhaseTasks = (context: TaskContext, when: PlannedMigration['w
   ];
 };
 
+const withoutDuplicateRefs = (refs: readonly ObjectRef[]): readonly ObjectRef[] => [
+  ...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values(),
+];
+
 const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly ObjectRef[] => {
   const refs = changes
     .filter(({ ref, action }) => isRollingWorkloadKind(ref) && action !== 'delete')
     .map(({ ref }) => ref);
-  return [...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values()];
+  return withoutDuplicateRefs(refs);
 };
+
+const listStableRefs = ({ stable, members }: TaskContext): readonly ObjectRef[] =>
+  members.map(({ target }) => ({ ...stable, name: target.deployment }));
+
+/** Lists the port changes that the action makes itself. Helm makes them if it writes stable. */
+const listOwnPortChanges = ({ plan, members }: TaskContext): readonly PortChange[] =>
+  plan.helm === undefined || plan.helm.ownsRoute
+    ? members.flatMap(({ target }) => target.application?.portChanges ?? [])
+    : [];
+
+/** Lists the chart's config that the action promotes itself. */
+const listOwnChartConfig = (context: TaskContext): readonly ConfigCopy[] =>
+  listCanaryConfigCopies(context).filter(({ isHook }) => isHook || context.plan.helm?.ownsRoute);
 
 /**
  * Lists the tasks that remove the action's field manager from the chart's objects that the rollout wrote, so that Helm
  * hits no field conflicts on them.
  */
-const listRemoveOwnFieldManagerTasks = (context: TaskContext, step: string): readonly Task[] => {
-  if (context.plan.helm === undefined) return [];
-  const target = context.rollout?.target;
-  const refs = [context.stable];
+const listRemoveOwnFieldManagerTasks = (context: TaskContext, step: 'promote' | 'clean-up'): readonly Task[] => {
+  const { plan, stable, members } = context;
+  if (plan.helm === undefined) return [];
+  const refs = [
+    stable,
+    ...listStableRefs(context),
+    ...(plan.extensions ?? []),
+    ...listOwnChartConfig(context).map(({ kind, name }) => buildConfigMapOrSecretRef(context, kind, name)),
+    ...listOwnPortChanges(context).map(({ service }) => createObjectRef(SERVICE, stable.namespace, service)),
+  ];
   if (step === 'promote') refs.push(...listChangesInPhases(context, 'before').map(({ ref }) => ref));
-  // The action's field manager is removed from the routes and autoscalers only if the Helm chart contains the route or
-  // the autoscaler. Otherwise this rollout still manages the route's weights.
-  if (context.plan.helm.ownsRoute) {
-    const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
-    refs.push(...(target?.routes ?? []), ...scalers);
-  }
-  return refs.map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
+  // Unless Helm runs last, this rollout still manages the routes and autoscalers, which are then not in the chart.
+  for (const { target } of plan.helm.ownsRoute ? members : [])
+    refs.push(...target.routes, ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []));
+  return withoutDuplicateRefs(refs).map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
 };
 
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
@@ -94,33 +119,64 @@ const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
 };
 
 const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
-  const earlyChanges = listChangesInPhases(context, 'before');
+  // A migration may need a new backend, while a new service of the application may need the new schema.
+  const { earlyChanges = [], newServices = [] } = Object.groupBy(listChangesInPhases(context, 'before'), ({ ref }) =>
+    ref.kind === 'Deployment' && context.plan.group?.includes(ref.name) ? 'newServices' : 'earlyChanges',
+  );
   const tasks: Task[] = [];
   if (shouldSaveGeneratedValues(context)) tasks.push(buildSaveGeneratedValuesTask(context));
   for (const change of earlyChanges) tasks.push(buildCreateBeforeCanaryTask(context, change));
+  tasks.push(...listExtensionTasks(context));
   for (const copy of context.plan.copies) tasks.push(buildCreateConfigCopyTask(context, copy));
   for (const ref of listWorkloadsToAwait(earlyChanges))
     tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
   tasks.push(...listAwaitHelmHooksTasks(context), ...listMigrationPhaseTasks(context, 'before'));
+  for (const change of newServices) tasks.push(buildCreateBeforeCanaryTask(context, change));
+  for (const { ref } of newServices) tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
   return tasks;
 };
 
-const listPromoteTasks = (context: TaskContext): readonly Task[] => {
+const listHelmTasks = (context: TaskContext): readonly Task[] => {
+  const { helm } = context.plan;
+  if (helm === undefined) return [];
+  return [...listRemoveOwnFieldManagerTasks(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
+};
+
+const listPromoteConfigTasks = (context: TaskContext): readonly Task[] => {
   const { helm, via, isFirst } = context.plan;
   if (helm !== undefined)
-    return [...listRemoveOwnFieldManagerTasks(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
+    return listOwnChartConfig(context).flatMap((copy) => listPromoteChartConfigTasks(context, copy));
   const configTasks = listCanaryConfigCopies(context).map((copy) => buildPromoteConfigCopyTask(context, copy));
   return via === 'apply' && isFirst !== true ? [buildCreateRollbackKeyTask(context), ...configTasks] : configTasks;
 };
 
+const listPromoteTasks = (context: TaskContext, { started }: ApplicationProgress): readonly Task[] => {
+  const runsHelmLast = context.plan.helm?.ownsRoute === true;
+  // Once Helm has begun, it alone writes the chart's objects.
+  if ('helm' in started) return listHelmTasks(context);
+  const tasks = [
+    ...(runsHelmLast ? listStableRefs(context).map((ref) => buildSetChartStrategyTask(context, ref)) : []),
+    ...listPromoteConfigTasks(context),
+    ...listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'promote')),
+  ].map(undoingOnFailure);
+  return runsHelmLast ? tasks : [...tasks, ...listHelmTasks(context)];
+};
+
 const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): readonly Task[] => {
-  if (context.plan.helm !== undefined) return [buildHelmRevertTask(context, context.plan.helm)];
-  return listCanaryConfigCopies(context).map((copy) => {
+  const portTasks = listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'revert'));
+  if (context.plan.helm !== undefined)
+    return [
+      ...listOwnChartConfig(context).map((copy) => buildRevertChartConfigTask(context, copy)),
+      ...portTasks,
+      buildHelmRevertTask(context, context.plan.helm),
+    ];
+  const configTasks = listCanaryConfigCopies(context).map((copy) => {
     const wasPromoted = done.includes(
       buildTaskKey('promote', buildConfigMapOrSecretRef(context, copy.kind, copy.name)),
     );
     return buildRevertConfigTask(context, copy, wasPromoted);
   });
+  return [...configTasks, ...portTasks];
 };
 
 /**
@@ -136,15 +192,17 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   // The promotion wrote only stable's pod template, so the rest of its manifest is applied here.
   const stableChanges =
     via === 'apply' ? listChangesInPhases(context, 'canary').filter(({ ref }) => isRollingWorkloadKind(ref)) : [];
+  // If Helm has run last, a random annotation may have started another rolling update of stable.
+  const awaitedChanges = context.plan.helm?.ownsRoute
+    ? listChangesInPhases(context, 'canary', 'after')
+    : listChangesInPhases(context, 'after');
   return [
     recordTask,
     ...listChangesInPhases(context, 'before').map((change) => buildRemoveCreatedByAnnotationTask(context, change)),
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
-    ...listWorkloadsToAwait(listChangesInPhases(context, 'after')).map((ref) =>
-      buildAwaitReadyTask(context, ref, 'release-incomplete'),
-    ),
+    ...listWorkloadsToAwait(awaitedChanges).map((ref) => buildAwaitReadyTask(context, ref, 'release-incomplete')),
     ...listChangesInPhases(context, 'last')
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
@@ -163,6 +221,9 @@ const listCleanUpTasks = (
   const tasks = copies.map(({ kind, copy }) =>
     buildDeleteTemporaryConfigTask(context, buildConfigMapOrSecretRef(context, kind, copy)),
   );
+  for (const copy of listOwnChartConfig(context))
+    tasks.push(buildDeleteTemporaryConfigTask(context, buildConfigBackupRef(context, copy)));
+  for (const ref of context.plan.extensions ?? []) tasks.push(buildEndExtensionTask(context, ref, isRolledBack));
   if (shouldSaveGeneratedValues(context))
     tasks.push(buildDeleteTemporaryConfigTask(context, buildGeneratedValuesSecretRef(context)));
   tasks.push(
@@ -186,17 +247,27 @@ const listCleanUpTasks = (
   return tasks;
 };
 
+/** The lead runs the release's tasks. Another member only reads what Helm has written to its own stable. */
+const listFollowerTasks = (context: TaskContext, step: ApplicationStep): readonly Task[] => {
+  const { helm } = context.plan;
+  if (helm === undefined) return [];
+  return step === (helm.ownsRoute ? 'upgrade' : 'promote') ? [buildAdoptTemplateTask(context)] : [];
+};
+
 export const listTasksForReleasePhase = (
   context: TaskContext,
   step: ApplicationStep,
   progress: ApplicationProgress,
   isRolledBack: boolean,
 ): readonly Task[] => {
+  if (context.plan.followsLead) return listFollowerTasks(context, step);
   switch (step) {
     case 'prepare':
       return listTasksBeforeCanary(context);
     case 'promote':
-      return listPromoteTasks(context);
+      return listPromoteTasks(context, progress);
+    case 'upgrade':
+      return listHelmTasks(context);
     case 'revert':
       return listRevertTasks(context, progress);
     case 'finish':

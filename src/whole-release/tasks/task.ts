@@ -17,6 +17,8 @@ export interface TaskContext {
   readonly readyMs: Ms;
   /** The rollout's plan, or null for a release without a canary. */
   readonly rollout: Plan | null;
+  /** The plans of all Deployments that have a canary, including this rollout's. */
+  readonly members: readonly Plan[];
   readonly log: (text: string) => void;
 }
 
@@ -144,3 +146,14 @@ export const runTasksUntilBlocked = async (
   }
   return { progress, result: TASK_DONE, remainingTasks };
 };
+
+/** Makes a task's failure undo the promotion. That is safe as long as stable has not been updated. */
+export const undoingOnFailure = (task: Task): Task => ({
+  ...task,
+  run: async (elapsedMs) => {
+    const result = await task.run(elapsedMs);
+    if (result.kind !== 'failed') return result;
+    const code = result.reason.code === 'release-incomplete' ? 'promote-failed' : result.reason.code;
+    return { ...result, reason: { ...result.reason, code }, undoes: true };
+  },
+});

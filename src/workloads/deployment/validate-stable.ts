@@ -102,13 +102,11 @@ const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): stri
  * Builds the advice for a stable that is not healthy. `command: rollback` with canary steps needs a healthy stable too,
  * because it also compares the canary with stable.
  */
-const buildUnhealthyStableAdvice = (discovery: Discovery, stable: Deployment): string => {
+const buildUnhealthyStableAdvice = (discovery: Discovery): string => {
   const { version, namespace, deployment } = discovery.request;
   if (version.kind === 'previous')
     return `Canary steps need a healthy stable. To restore the previous version immediately, set \`skip-analysis: true\`. In the middle of a rolling update, run \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
-  const command = buildKubectlSetImageCommand(discovery, stable);
-  const advice = 'Fix stable first.';
-  return command === null ? advice : `${advice} If the new version is the fix, deploy it directly: ${command}.`;
+  return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';
 };
 
 const findStableHealthProblem = (discovery: Discovery, stable: Deployment): HealthProblem | null => {
@@ -121,17 +119,16 @@ const findStableHealthProblem = (discovery: Discovery, stable: Deployment): Heal
   if (isDeploymentRolledOut(stable)) return null;
   const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
   const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
-  const { version } = discovery.request;
-  if (!isRollingOut && version.kind === 'previous' && version.isUrgent) return null;
+  if (!isRollingOut && discovery.request.skipsAnalysis) return null;
   if (!isRollingOut)
     return [
       'stable-not-ready',
       `has ${status.ready} of ${replicas} pods ready, ${status.available} available`,
-      buildUnhealthyStableAdvice(discovery, stable),
+      buildUnhealthyStableAdvice(discovery),
     ];
   const advice =
     discovery.request.version.kind === 'previous'
-      ? buildUnhealthyStableAdvice(discovery, stable)
+      ? buildUnhealthyStableAdvice(discovery)
       : 'Wait for it to finish, or undo it.';
   return ['stable-rolling-out', `is in the middle of a rollout: ${countsText}`, advice];
 };

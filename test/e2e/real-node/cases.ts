@@ -12,6 +12,7 @@ import {
 } from './assertions.ts';
 import { CLI_CASES } from './cli.ts';
 import { renderManifestFile } from './cluster.ts';
+import { GROUP_CASE } from './group.ts';
 import { HANDOVER_CASES } from './handover.ts';
 import { HELM_EXAMPLE_CASE } from './helm-example.ts';
 import { LOAD_CASES } from './load.ts';
@@ -167,6 +168,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
     play: runColdStartCase,
   },
   HELM_EXAMPLE_CASE,
+  GROUP_CASE,
   ...SHAPE_CASES,
   ...HANDOVER_CASES,
   ...CLI_CASES,

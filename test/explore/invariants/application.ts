@@ -1,6 +1,7 @@
 import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { HELM_SECRET_PREFIX } from '../../sandbox/helm.ts';
+import { SECOND_SERVICE, toGoodTag } from '../second-service.ts';
 import type { ScheduleTrace } from '../trace.ts';
 import {
   getObjectAtTime,
@@ -79,6 +80,22 @@ const applicationIsAllOrNothing: Invariant = {
   },
 };
 
+const servicesEndOnOneVersion: Invariant = {
+  description: 'the second service has the new version when a release is promoted, and not when it is rolled back',
+  findViolation: (trace) => {
+    if (!trace.schedule.shape.hasSecondService || listFiredEvents(trace, 'run').length > 0) return null;
+    return findFirstViolation([...trace.runs, ...trace.recoveryRuns], (run) => {
+      const status = getRunStatusOutput(run);
+      if (run.image === '' || !['promoted', 'rolled-back', 'aborted'].includes(status)) return null;
+      const tag = getImageTag(getSnapshotImage(getObjectAtTime(trace, 'Deployment', SECOND_SERVICE, run.endedAt)));
+      const isUpdated = tag === toGoodTag(getImageTag(run.image));
+      return isUpdated === (status === 'promoted')
+        ? null
+        : `${run.name} ended as ${status}, but ${SECOND_SERVICE} has ${tag}`;
+    });
+  },
+};
+
 const dataIsNeverDeleted: Invariant = {
   description: "the application's PersistentVolumeClaims and Secrets are never deleted",
   findViolation: ({ versions }) =>
@@ -118,6 +135,7 @@ export const APPLICATION_INVARIANTS: readonly Invariant[] = [
   migrationPrecedesCanary,
   migrationRunsOnce,
   applicationIsAllOrNothing,
+  servicesEndOnOneVersion,
   dataIsNeverDeleted,
   runningMigrationIsKept,
   noHelmRevisionStaysPending,

@@ -30,6 +30,7 @@ const runReleaseInMemory = async (
   const { stable } = buildTestObservation();
   const workload: Workload = {
     ...healthyWorkload,
+    name: 'deployment',
     resolve: (...args) => {
       resolveCalls += 1;
       return healthyWorkload.resolve(...args);

@@ -147,7 +147,7 @@ describe('progress reports', () => {
     });
 
     const { outcome } = await runRolloutToEnd(
-      { progress, store: createMockStateStore() },
+      { holder: { id: 'run', runUrl: null }, progress, store: createMockStateStore() },
       context,
       createInitialRollout({ ...plan, steps }, clock.now()),
     );
@@ -171,7 +171,7 @@ describe('releasing the lock after a rollout', () => {
       },
     });
     const { outcome } = await runRolloutToEnd(
-      { progress: () => undefined, store },
+      { holder: { id: 'run', runUrl: null }, progress: () => undefined, store },
       createMockReconcileContext(createFakeCluster()),
       ended,
     );

@@ -6,7 +6,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.ts';
+import { parseConfigToSpec } from '../../../src/config/read.ts';
+import type { ConfigResult } from '../../../src/config/result.ts';
 import type { Finding } from '../../../src/findings/finding.ts';
 import {
   buildWholeInputPosition,

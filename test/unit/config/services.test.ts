@@ -2,7 +2,8 @@ import { Ajv } from 'ajv';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { buildConfigJsonSchema } from '../../../src/config/inputs/config-file-shape.ts';
-import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.ts';
+import { parseConfigToSpec } from '../../../src/config/read.ts';
+import type { ConfigResult } from '../../../src/config/result.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 import { TEST_ADAPTER_CATALOG } from './fixtures.ts';
 

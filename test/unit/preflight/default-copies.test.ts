@@ -20,7 +20,7 @@ const resolveDefaultCopies = async (
   options: FakeClusterOptions,
   { copy = REQUEST.copy, allow = [] as readonly string[] } = {},
 ): Promise<object> => {
-  const request = await withDefaultPolicyCopies(
+  const { request } = await withDefaultPolicyCopies(
     createFakeCluster(options),
     { ...REQUEST, copy },
     allow,

@@ -6,7 +6,7 @@ import { cleanupStages } from '../../../src/rollout/machine/phases/cleaning.ts';
 import { failoverStages } from '../../../src/rollout/machine/phases/failover.ts';
 import { fallbackToCanaryStages } from '../../../src/rollout/machine/phases/promoting.ts';
 
-const STAGE_NAMES = rolloutSchema.shape.stage.shape.name.options;
+const STAGE_NAMES = rolloutSchema.shape.stage.shape.name.options[0].options;
 
 const listStagesWithFlag = (flag: Parameters<typeof hasStageFlag>[1]): readonly StageName[] =>
   STAGE_NAMES.filter((name) => hasStageFlag({ name }, flag));

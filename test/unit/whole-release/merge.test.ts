@@ -6,7 +6,7 @@ import {
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { LAST_APPLIED_ANNOTATION, withLastAppliedAnnotation } from '../../../src/whole-release/objects/apply.ts';
 import { parseKubeObjects } from '../../../src/whole-release/objects/documents.ts';
-import { computeJsonMergePatch, threeWayMerge } from '../../../src/whole-release/objects/merge.ts';
+import { computeJsonMergePatch, simulateHelmUpgrade, threeWayMerge } from '../../../src/whole-release/objects/merge.ts';
 import { getWorkloadReadiness } from '../../../src/whole-release/objects/workloads.ts';
 
 const buildObject = (kind: string, fields: object, apiVersion = 'apps/v1'): KubeObject => ({
@@ -156,4 +156,14 @@ test.each([
   ['DaemonSet', {}, { desiredNumberScheduled: 3, updatedNumberScheduled: 3, numberAvailable: 2 }, 'waiting'],
 ])('a %s with spec %j and status %j is %s', (kind, spec, status, expected) => {
   expect(getWorkloadReadiness(buildObject(kind, { spec, status })).kind).toBe(expected);
+});
+
+test("an empty `annotations:` in a chart removes only the chart's earlier annotations", () => {
+  const build = (annotations: unknown) =>
+    ({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'db', annotations } }) as KubeObject;
+  const fromHelm = { 'meta.helm.sh/release-name': 'shop' };
+
+  expect(simulateHelmUpgrade(build({ team: 'a' }), build(null), build({ ...fromHelm, team: 'a' }))).toEqual(
+    build(fromHelm),
+  );
 });

@@ -4,14 +4,12 @@
 import type { ApplicationStep } from '../../../model/application.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, StageName, WriteIntent } from '../../../model/rollout.ts';
-import { isRouteOwnedByHelm } from '../../../model/serving.ts';
+import { doesHelmRunLast } from '../../../model/serving.ts';
 import { hasStageFlag } from '../../../model/stage-flags.ts';
 import type { Ms } from '../../../util/units.ts';
 import {
-  buildDesiredTraffic,
   defineStage,
   describeWaitForApiWrite,
-  describeWeightVerificationWait,
   findFreshObservation,
   isTrafficSplitByRouter,
   type StageDefinition,
@@ -75,31 +73,26 @@ export const cleanUpApplicationStage = defineApplicationStage('clean-up-applicat
   onFailure: 'go-on',
 });
 
-const shouldRestoreRouteForHelm = (rollout: Rollout): boolean =>
-  isRouteOwnedByHelm(rollout.plan) && isTrafficSplitByRouter(rollout);
+/** True if this promotion restores the route and the autoscaler for Helm, and so not during its cleanup. */
+export const isHandedOverToHelm = ({ plan, phase, undoes }: Rollout): boolean =>
+  doesHelmRunLast(plan) && phase === 'promoting' && !undoes;
 
+/** The stages that run Helm once the updated stable has all traffic. The canary stays until Helm has ended. */
 export const helmHandoverStages: readonly StageDefinition[] = [
-  defineStage('yield-traffic', 'promote-failed', {
-    applies: shouldRestoreRouteForHelm,
-    desiredTraffic: (rollout) => ({ ...buildDesiredTraffic(rollout, 0), cohort: null }),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: describeWeightVerificationWait,
-    deadlineMs: ({ timings }) => timings.verifyMs,
-    onFailure: 'halt',
-  }),
-  defineStage('yield-route', 'promote-failed', {
-    applies: shouldRestoreRouteForHelm,
+  defineStage('hand-over-route', 'promote-failed', {
+    applies: (rollout) => isHandedOverToHelm(rollout) && isTrafficSplitByRouter(rollout),
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: (rollout) =>
       describeWaitForApiWrite(rollout) ??
       (findFreshObservation(rollout)?.restored === true ? null : 'the route to be restored'),
     onFailure: 'halt',
   }),
-  defineStage('yield-autoscaler', 'promote-failed', {
-    applies: ({ plan }) => isRouteOwnedByHelm(plan) && plan.target.autoscaler !== null,
+  defineStage('hand-over-autoscaler', 'promote-failed', {
+    applies: (rollout) => isHandedOverToHelm(rollout) && rollout.plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'halt',
   }),
+  defineApplicationStage('helm-upgrade', 'upgrade', { applies: isHandedOverToHelm, onFailure: 'halt' }),
 ];
 
 /**

@@ -1,6 +1,6 @@
 import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
 import { getWorkloadKind } from '../../../model/workload-kind.ts';
-import { cleanUpApplicationStage, finishApplicationStage } from './application.ts';
+import { cleanUpApplicationStage, finishApplicationStage, isHandedOverToHelm } from './application.ts';
 import {
   defineStage,
   describeRouterStatusWait,
@@ -44,7 +44,7 @@ const buildCanaryRestoreStage = ({ phase, undoes }: Rollout): WorkloadStage => (
  */
 export const cleanupStages: readonly StageDefinition[] = [
   defineStage('restore-route', 'promote-failed', {
-    applies: isTrafficSplitByRouter,
+    applies: (rollout) => isTrafficSplitByRouter(rollout) && !isHandedOverToHelm(rollout),
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: describeRouteRestoreWait,
     onFailure: 'halt',
@@ -81,7 +81,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     onFailure: 'go-on',
   }),
   defineStage('release-autoscaler', 'promote-failed', {
-    applies: ({ plan }) => plan.target.autoscaler !== null,
+    applies: (rollout) => rollout.plan.target.autoscaler !== null && !isHandedOverToHelm(rollout),
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'go-on',
   }),

@@ -2,13 +2,13 @@ import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/counting/plann
 import { computeMinStepDuration } from '../../../analysis/thresholds/query-windows.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
-import { isCanaryAnalysedAtFullLoad, isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';
+import { doesHelmRunLast, isCanaryAnalysedAtFullLoad, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';
 import type { Traffic } from '../../../model/traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';
-import { getApplicationStageTimeoutMs, helmHandoverStages } from './application.ts';
+import { getApplicationStageTimeoutMs, helmHandoverStages, isHandedOverToHelm } from './application.ts';
 import { cleanupStages } from './cleaning.ts';
 import { failoverStages } from './failover.ts';
 import {
@@ -82,7 +82,9 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
 /** The updated stable is analysed with all traffic for as long as the canary drains, which costs no extra time. */
 const describeAnalysisDuringDrainWait = (rollout: Rollout, now: Ms): string | null => {
   const isAnalysed = !rollout.undoes && rollout.plan.metrics.some(({ kind }) => kind !== 'measured');
-  return describeStableAnalysisWait(rollout, now) ?? (isAnalysed ? describeDrainWait(rollout, now) : null);
+  // The canary must also have drained before it leaves the route for Helm.
+  const waitsForDrain = isAnalysed || isHandedOverToHelm(rollout);
+  return describeStableAnalysisWait(rollout, now) ?? (waitsForDrain ? describeDrainWait(rollout, now) : null);
 };
 
 const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
@@ -95,9 +97,9 @@ const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
 const wasRouteResetByDeploy = ({ plan, observation }: Rollout): boolean =>
   plan.conduct.until?.kind === 'promotion' && !isStableUpdatedUnderTraffic(plan) && observation?.restored === true;
 
-/** True if stable got all traffic back before Helm ran. */
-const wasTrafficReturnedForHelm = ({ plan, traffic }: Rollout): boolean =>
-  isRouteOwnedByHelm(plan) && traffic.wanted.canary === 0;
+/** True if Helm has failed after the route was restored for it, so that stable already has all traffic. */
+const isRouteRestoredForHelm = ({ plan, undoes, observation }: Rollout): boolean =>
+  doesHelmRunLast(plan) && undoes && observation?.restored === true;
 
 /**
  * The stages of a promotion: the canary is analysed with all traffic, stable is updated, and the traffic returns. From `commit` on
@@ -134,7 +136,6 @@ export const promotingStages: readonly StageDefinition[] = [
   }),
   recheckStage,
   defineStage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
-  ...helmHandoverStages,
   defineStage('update-stable', 'promote-failed', {
     applies: needsStableUpdate,
     intent: () => ({ kind: 'workload', stage: { kind: 'update-stable' } }),
@@ -193,7 +194,7 @@ export const promotingStages: readonly StageDefinition[] = [
   }),
   defineStage('return-all', 'promote-failed', {
     applies: (rollout) =>
-      needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !wasTrafficReturnedForHelm(rollout),
+      needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !isRouteRestoredForHelm(rollout),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) =>
@@ -202,8 +203,10 @@ export const promotingStages: readonly StageDefinition[] = [
     deadlineMs: (plan) => getTrafficReturnTimeoutMs(plan) + plan.timings.drainMs,
     onFailure: 'halt',
   }),
+  ...helmHandoverStages,
   defineStage('drain', 'promote-failed', {
-    applies: needsStableUpdate,
+    applies: (rollout) =>
+      needsStableUpdate(rollout) && !(isHandedOverToHelm(rollout) && shouldReturnTrafficInSteps(rollout)),
     waitingFor: (rollout, now) => describeDrainWait(rollout, now),
     deadlineMs: () => Number.POSITIVE_INFINITY,
     onFailure: 'go-on',

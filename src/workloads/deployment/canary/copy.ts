@@ -18,6 +18,7 @@ import {
   withoutTrackingMetadata,
 } from '../../../kube/objects/tracking.ts';
 import type { Target } from '../../../model/plan.ts';
+import { listCanaryServicePorts } from '../../../model/service-ports.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { buildCanaryLabelSelector } from '../read/labels.ts';
@@ -166,6 +167,11 @@ export const buildClusterIpServiceSpec = (spec: UnknownRecord, selector: Labels)
     ports: asArray(spec['ports']).map((port) => omitKeys(asRecord(port), new Set(['nodePort']))),
   });
 
+const getReleasedServiceSpec = ({ metadata, spec }: KubeObject, { application }: Target): UnknownRecord => {
+  const change = application?.portChanges?.find(({ service }) => service === metadata.name);
+  return { ...asRecord(spec), ...(change && { ports: listCanaryServicePorts(change) }) };
+};
+
 /** Builds the request that creates the canary Service, a cluster-internal copy of stable's Service. */
 export const buildCreateCanaryServiceRequest = (
   service: KubeObject,
@@ -180,7 +186,7 @@ export const buildCreateCanaryServiceRequest = (
     apiVersion: SERVICE.apiVersion,
     kind: SERVICE.kind,
     metadata: buildCanaryObjectMetadata(service, name, target, guard),
-    spec: buildClusterIpServiceSpec(asRecord(service['spec']), selector),
+    spec: buildClusterIpServiceSpec(getReleasedServiceSpec(service, target), selector),
   },
 });
 

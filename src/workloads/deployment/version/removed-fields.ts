@@ -26,6 +26,7 @@ export const checkRemovedPortsAndFields = (
 ): readonly Finding[] => [
   ...discovery.services
     .filter((service) => serviceSelectsLabels(service, stable.labels))
+    .filter(({ metadata }) => !discovery.request.retargetedServices?.includes(metadata.name))
     .flatMap((service) =>
       checkServicePortsDeclared(
         service,

@@ -7,8 +7,10 @@ import { DATA_SAFETY_CASES } from './data.ts';
 import { HELM_PLAN_CASES } from './plans.ts';
 import { SECRET_LEAK_CASES } from './secrets.ts';
 import { TEAM_HELM_CASES } from './team-helm.ts';
+import { TWIN_CASES } from './twin/index.ts';
 
 const HELM_CASES: readonly HelmCase[] = [
+  ...TWIN_CASES,
   ...DATA_SAFETY_CASES,
   ...TEAM_HELM_CASES,
   ...HELM_PLAN_CASES,

@@ -144,6 +144,8 @@ export const createMockStateStore = (change: Partial<StateStore> = {}): StateSto
   renew: async () => ({ kind: 'saved' }),
   heldUntil: () => Number.POSITIVE_INFINITY,
   save: async () => ({ kind: 'saved' }),
+  saveReservation: async () => ({ kind: 'saved' }),
+  openOther: () => createMockStateStore(),
   release: async () => ({ kind: 'saved' }),
   watchCommands: async function* () {},
   acknowledge: async () => ({ kind: 'saved' }),

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Target } from '../../../../src/model/plan.ts';
 import { RETRY_NEVER, type Rollout } from '../../../../src/model/rollout.ts';
-import type { SavedRollout } from '../../../../src/ports/state-store.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import {
   describeRolloutPosition,
@@ -218,7 +217,7 @@ const HOSTILE_VALUES: readonly unknown[] = [
  * Exercises a saved state as a run would, by starting the state machine, describing the rollout and serialising it
  * again.
  */
-const exerciseSavedState = (saved: SavedRollout): string => {
+const exerciseSavedState = (saved: ReturnType<typeof deserialiseRollout>): string => {
   if (saved.kind === 'unreadable') return saved.why;
   const { rollout } = saved;
   const next = applyRolloutEvent(rollout, { kind: 'started', now: rollout.savedAt + 1000 });

@@ -1,0 +1,124 @@
+// Reads the configuration of a step that names several Deployments. It is parsed once for each, with that Deployment's
+// overrides from `services`.
+
+import type { Finding } from '../findings/finding.ts';
+import { createFinding } from '../findings/finding.ts';
+import type { ConfigFinding } from '../findings/position.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../findings/position.ts';
+import { MAX_GROUP_SIZE } from '../model/application.ts';
+import type { Spec } from '../model/spec.ts';
+import type { RawConfigText } from './create-reader.ts';
+import { createConfigReader, listSetInputNames } from './create-reader.ts';
+import { parseConfigFile } from './file.ts';
+import { isKeyOverridden } from './fleet/environments.ts';
+import type { InputName } from './inputs/inputs.ts';
+import type { ConfigReader } from './reader/fields.ts';
+import { readTextInput } from './reader/fields.ts';
+import { splitDeploymentList } from './reader/object-names.ts';
+import type { ConfigResult } from './result.ts';
+import { stripSurroundingQuotes } from './text/quotes.ts';
+import type { Tree } from './text/tree.ts';
+
+/** These keys apply to the whole release, so `services` cannot give its Deployments different values. */
+const RELEASE_WIDE_KEYS: readonly InputName[] = [
+  ...(['namespace', 'context', 'apply', 'migrations', 'prune', 'until', 'hold', 'on-cancel', 'on-expired'] as const),
+  ...(['approvers', 'self-approval', 'fail-on-rollback'] as const),
+];
+
+/** Returns the text from which one Deployment of a release of several reads its configuration. */
+export const selectMemberConfigText = (text: RawConfigText, deployment: string): RawConfigText => ({
+  ...text,
+  inputs: { ...text.inputs, deployment },
+  isGroupMember: true,
+});
+
+const createSilentReader = (text: RawConfigText): ConfigReader =>
+  createConfigReader(text, { issues: [], warnings: [] });
+
+/** Splits `deployment` into its entries, as they are written. */
+export const listDeploymentEntries = (text: RawConfigText): readonly string[] => {
+  const input = stripSurroundingQuotes(text.inputs['deployment'] ?? '').trim();
+  // With `namespace: *`, a `deployment` in the config file is ignored.
+  if (input !== '' || text.file === null || text.inputs['namespace']?.includes('*')) return splitDeploymentList(input);
+  return splitDeploymentList(readTextInput(createSilentReader(text), 'deployment') ?? '');
+};
+
+const toComparableValue = (tree: Tree | undefined): unknown =>
+  tree?.kind === 'list' ? tree.items.map(toComparableValue) : tree?.kind === 'scalar' && tree.text.trim();
+
+const checkReleaseWideKeys = (readers: readonly ConfigReader[]): readonly ConfigFinding[] =>
+  RELEASE_WIDE_KEYS.flatMap((key) => {
+    const trees = readers.map((reader) => reader.getInput(key)?.tree);
+    const values = new Set(trees.map((tree) => JSON.stringify(toComparableValue(tree))));
+    const place = trees.findLast((tree) => tree !== undefined)?.place;
+    if (values.size === 1 || place === undefined) return [];
+    const message = `\`${key}\` differs between the Deployments of this step, but applies to the whole release. Set it at the top level, or release them in separate steps`;
+    return [createConfigFinding('conflicting-inputs', place, message)];
+  });
+
+/** An input overrides the whole config file. That is easy to miss when the input is meant as a default. */
+const checkHiddenOverrides = (text: RawConfigText): readonly Finding[] => {
+  const service = text.file === null ? undefined : parseConfigFile(text.file, text.inputs).service;
+  return (service?.entries ?? [])
+    .filter(({ key }) => isKeyOverridden(key, listSetInputNames(text)))
+    .map(({ key }) =>
+      createFinding(
+        'service-override-hidden',
+        key,
+        `\`services.${service?.name}.${key}\` has no effect, because an input of the step overrides it`,
+        'Move that input to the top level of the config file',
+      ),
+    );
+};
+
+const checkGroupRelease = (specs: readonly Spec[], texts: readonly RawConfigText[]): readonly ConfigFinding[] => {
+  const issues = [...checkReleaseWideKeys(texts.map(createSilentReader))];
+  const report = (message: string): void =>
+    void issues.push(createConfigFinding('invalid-name', buildWholeInputPosition('deployment'), message));
+  const lacksFiles = ({ command, application }: Spec): boolean =>
+    command !== 'rollback' && application?.helm == null && !application?.apply.length;
+  if (specs.some(lacksFiles))
+    report(
+      'Several Deployments in one step need `helm` or `apply`. With `image` or `manifest`, use one job per Deployment, for example with a matrix',
+    );
+  return issues;
+};
+
+const withoutRepeats = <Item>(items: readonly Item[]): readonly Item[] => [
+  ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
+];
+
+/**
+ * Returns the configuration of the first Deployment, with the names of all, and with the errors and warnings of all.
+ * `parse` reads the configuration of one Deployment.
+ */
+export const parseGroupConfig = (
+  text: RawConfigText,
+  [firstEntry = '', ...otherEntries]: readonly string[],
+  parse: (text: RawConfigText) => ConfigResult,
+): ConfigResult => {
+  const firstText = selectMemberConfigText(text, firstEntry);
+  const first = parse(firstText);
+  if (otherEntries.length >= MAX_GROUP_SIZE) {
+    const message = `A step releases at most ${MAX_GROUP_SIZE} Deployments. Name fewer, or split the chart or folder`;
+    const issue = createConfigFinding('invalid-name', buildWholeInputPosition('deployment'), message);
+    return { ...first, kind: 'invalid', issues: [issue] };
+  }
+  const otherTexts = otherEntries.map((entry) => selectMemberConfigText(text, entry));
+  const texts = [firstText, ...otherTexts];
+  const results = [first, ...otherTexts.map(parse)];
+  const specs = results.flatMap((result) => (result.kind === 'release' ? [result.spec] : []));
+  const controls = results.flatMap((result) => (result.kind === 'control' ? [result.control] : []));
+  const group = withoutRepeats([...specs, ...controls].flatMap(({ deployment }) => deployment ?? []));
+
+  const warnings = [...withoutRepeats(results.flatMap((result) => result.warnings))];
+  const issues = [...withoutRepeats(results.flatMap((result) => (result.kind === 'invalid' ? result.issues : [])))];
+  if (first.kind === 'release' && group.length > 1) {
+    issues.push(...checkGroupRelease(specs, texts));
+    warnings.push(...texts.flatMap(checkHiddenOverrides));
+  }
+  if (first.kind === 'invalid' || issues.length > 0) return { ...first, kind: 'invalid', issues, warnings };
+  if (group.length < 2) return first;
+  if (first.kind === 'control') return { ...first, control: { ...first.control, group }, warnings };
+  return { ...first, spec: { ...first.spec, group }, warnings };
+};

@@ -1,0 +1,113 @@
+// The parts of a report that only a release of several Deployments has.
+
+import { findMemberByName, listNamedDeployments } from '../model/group.ts';
+import type { PlanDetails } from '../model/outcome.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import { formatRate, formatWeight } from '../util/format.ts';
+import type { ReportSection } from './document.ts';
+import { buildReportSection } from './document.ts';
+import { countCanaryRequestsAndFailures } from './harm.ts';
+import { formatNotAnalysedSuffix } from './headline.ts';
+import type { InlineText } from './inline.ts';
+import { inlineCode, inlineText, joinInlineText, messageToInlineText } from './inline.ts';
+import type { TableColumn } from './markdown-table.ts';
+import { renderMarkdownTable } from './markdown-table.ts';
+import { renderPreviewInstructions } from './preview.ts';
+import { renderDryRunResults } from './sections.ts';
+import {
+  findMostUrgentWait,
+  formatOldAndNewVersion,
+  getLastKnownCanaryWeight,
+  listRouteDisplayNames,
+  wasRolloutAborted,
+} from './subject.ts';
+import { renderStepTable } from './table.ts';
+
+interface GroupRow {
+  readonly deployment: string;
+  readonly plan: Plan | undefined;
+  readonly status: InlineText;
+}
+
+const NO_CANARY_TEXT = inlineText`no canary: unchanged or new`;
+
+const renderGroupTable = (rows: readonly GroupRow[], extraColumns: readonly TableColumn<GroupRow>[] = []): string => {
+  const formatVersions = ({ plan }: GroupRow): InlineText => {
+    if (plan === undefined) return inlineText``;
+    const { from, to } = formatOldAndNewVersion(plan);
+    return inlineText`${from} → ${to}`;
+  };
+  const formatRoutes = ({ plan }: GroupRow): InlineText =>
+    joinInlineText(plan === undefined ? [] : listRouteDisplayNames(plan.target).map(inlineCode), ', ');
+  return renderMarkdownTable(
+    [
+      { title: 'Deployment', cell: ({ deployment }) => inlineCode(deployment) },
+      { title: 'Version', cell: formatVersions },
+      { title: 'Route', cell: formatRoutes },
+      ...extraColumns,
+      { title: 'Status', cell: ({ status }) => status },
+    ],
+    rows,
+  );
+};
+
+const describeEndedMember = (member: Rollout, verb: string): InlineText => {
+  const { reason } = member;
+  if (reason?.deployment !== undefined) return inlineText`⏹️ ${verb} because of ${inlineCode(reason.deployment)}`;
+  return inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}: ${messageToInlineText(reason?.text ?? '')}`;
+};
+
+const describeMemberStatus = (member: Rollout): InlineText => {
+  const { phase, undoes, waits } = member;
+  const weight = `canary at ${formatWeight(getLastKnownCanaryWeight(member) ?? 0)}`;
+  if (phase === 'promoted') return inlineText`🟢 promoted${formatNotAnalysedSuffix(member)}`;
+  if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back');
+  if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`);
+  if (phase === 'rolling-back' || undoes) return describeEndedMember(member, 'rolling back');
+  if (member.paused !== null) return inlineText`🟠 ${weight}, paused`;
+  const wait = findMostUrgentWait(waits);
+  if (wait === null) return inlineText`🟡 ${weight}`;
+  return inlineText`🟠 ${weight}, ${'why' in wait ? messageToInlineText(wait.why) : 'waiting for approval'}`;
+};
+
+/** Builds the table with one row for each Deployment. Returns null for a release of one. */
+export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSection | null => {
+  if (members === undefined) return null;
+  const rows = listNamedDeployments(plan.target).map((deployment) => {
+    const member = findMemberByName(members, deployment);
+    return { deployment, plan: member?.plan, status: member ? describeMemberStatus(member) : NO_CANARY_TEXT };
+  });
+  const errorsColumn: TableColumn<GroupRow> = {
+    title: 'Canary errors',
+    isShown: members.some((member) => countCanaryRequestsAndFailures(member)?.requests),
+    cell: ({ deployment }) => {
+      const member = findMemberByName(members, deployment);
+      const harm = member && countCanaryRequestsAndFailures(member);
+      return harm?.requests ? inlineText`${formatRate(harm.failures, harm.requests)}` : inlineText``;
+    },
+  };
+  return buildReportSection(null, [renderGroupTable(rows, [errorsColumn])]);
+};
+
+/** Builds the sections of the Deployments that the rest of the report does not describe. */
+export const buildOtherMemberSections = ({ plan, members = [] }: Rollout): readonly (ReportSection | null)[] =>
+  members
+    .filter((member) => member.plan.target.deployment !== plan.target.deployment)
+    .map((member) =>
+      buildReportSection(inlineText`Steps of ${member.plan.target.deployment}`, [
+        renderPreviewInstructions(member),
+        ...renderDryRunResults(member),
+        member.steps.length === 0 ? null : renderStepTable(member),
+      ]),
+    );
+
+export const buildGroupPlanSection = ({ plan, members = [] }: PlanDetails): ReportSection | null => {
+  const rows = listNamedDeployments(plan.target).map((deployment) => {
+    const member = findMemberByName(members, deployment);
+    if (member === undefined) return { deployment, plan: undefined, status: NO_CANARY_TEXT };
+    const weights = member.plan.steps.map(({ weight }) => formatWeight(weight)).join(', ');
+    return { deployment, plan: member.plan, status: inlineText`canary at ${weights}` };
+  });
+  return buildReportSection(null, [renderGroupTable(rows)]);
+};

@@ -1,0 +1,60 @@
+// Decides which of the Deployments in `deployment` get a canary.
+
+import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT, toCacheKey } from '../../kube/objects/objects.ts';
+import { listNamedDeployments } from '../../model/group.ts';
+import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
+import { workloadReadsConfig } from '../objects/workloads.ts';
+import type { NamedDeployment, PlannedCanary } from './application-plan.ts';
+import type { PlannedObject } from './compare.ts';
+import { hasStaleConfig } from './other-deployments.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+
+export const findNamedDeployments = (
+  { spec, namespace, deployments }: PlanningContext,
+  items: readonly PlannedObject[],
+): readonly NamedDeployment[] =>
+  listNamedDeployments(spec).map((name) => {
+    const ref = createObjectRef(DEPLOYMENT, namespace, name);
+    const live = deployments.find(({ metadata }) => metadata.name === name) ?? null;
+    return { ref, live, item: items.find((item) => toCacheKey(item.ref) === toCacheKey(ref)) };
+  });
+
+/** True if this Deployment had a canary in the release that is being undone, and has not been released since. */
+const hadCanaryInRelease = (live: KubeObject | null, digest: string | undefined): boolean => {
+  const record = readReleaseRecord(live);
+  if (record === null || record.digest !== digest) return false;
+  return record.changes.some(
+    ({ ref, when }) => ref.kind === DEPLOYMENT.kind && ref.name === live?.metadata.name && when === 'canary',
+  );
+};
+
+/** True if a rollback undoes a release in which this Deployment was named together with stable. */
+export const isRolledBackWithStable = ({ spec, stable }: PlanningContext, live: KubeObject | null): boolean => {
+  const digest = readReleaseRecord(live)?.digest;
+  return spec.command === 'rollback' && digest !== undefined && digest === readReleaseRecord(stable)?.digest;
+};
+
+/** An `image` input is assumed to be new until the pre-flight checks have compared it. */
+const hasNewPodVersion = ({ via, undoes }: DesiredRelease, { live, item }: NamedDeployment): boolean => {
+  if (undoes !== undefined) return hadCanaryInRelease(live, undoes);
+  if (item === undefined) return via === 'followers';
+  return computePodTemplateDigest(item.live) !== computePodTemplateDigest(item.next);
+};
+
+/** Returns null if the Deployment is new or is removed, or if its pods stay as they are. */
+export const planCanary = (
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
+  deployment: NamedDeployment,
+  changedConfig: readonly ObjectRef[],
+): PlannedCanary | null => {
+  const { ref, live, item } = deployment;
+  if (live === null || (item === undefined && desiredRelease.via === 'helm')) return null;
+  const next = desiredRelease.undoes === undefined ? (item?.next ?? null) : null;
+  if (hasNewPodVersion(desiredRelease, deployment)) return { ref, stable: live, next, restartsStable: false };
+  if (next === null) return null;
+  const hasNewConfig =
+    changedConfig.some((config) => workloadReadsConfig(next, config)) || hasStaleConfig(planning, live);
+  return hasNewConfig ? { ref, stable: live, next, restartsStable: true } : null;
+};

@@ -1,0 +1,114 @@
+// Gives an existing object the release's additions before the canary starts, and takes them back after a rollback.
+
+import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
+import { createObjectRef, SECRET } from '../../kube/objects/objects.ts';
+import { asRecord } from '../../util/shape.ts';
+import type { Ms } from '../../util/units.ts';
+import { ok } from '../../util/units.ts';
+import {
+  findGeneratedSecretName,
+  listAdditiveEntryIds,
+  listGeneratedSecretKeys,
+  withAdditions,
+  withoutEntries,
+} from '../objects/additions.ts';
+import {
+  buildMergePatchRequest,
+  getObjectAnnotation,
+  withAddedAnnotations,
+  withoutAnnotationKeys,
+} from '../objects/apply.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import { isEveryStableOnOldVersion } from './early-objects.ts';
+import { loadReleaseObject } from './release-files.ts';
+import type { Task, TaskContext, TaskResult } from './task.ts';
+import {
+  buildTaskKey,
+  createApiTimeoutSignal,
+  createTaskFailure,
+  readLiveObject,
+  TASK_DONE,
+  toTaskErrorResult,
+  writeWithConflictRetry,
+} from './task.ts';
+
+/** This annotation identifies the entries that a rollout added, so that a job without the files can remove them. */
+const ADDED_ENTRIES_ANNOTATION = `${ANNOTATION_PREFIX}added-entries`;
+
+const readAddedEntryIds = (live: KubeObject): readonly string[] =>
+  getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION)?.split(' ') ?? [];
+
+const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
+  const desired = await loadReleaseObject(context, ref);
+  if (!desired.ok) return desired.problem;
+  const buildPatch = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
+    const trial = live && buildMergePatchRequest(ref, live, withAdditions(live, desired.value), false);
+    if (live === null || trial === null) return null;
+    // Entries can only be compared once they have the API server's defaults.
+    const options = { dryRun: true, signal: createApiTimeoutSignal() };
+    const defaulted = await context.application.cluster.send({ ...trial, isLenient: true }, options);
+    if (defaulted.kind !== 'ok') return toTaskErrorResult(context, ref, defaulted);
+    const extended = withAdditions(live, defaulted.value);
+    const existingIds = listAdditiveEntryIds(live);
+    const ids = [
+      ...readAddedEntryIds(live),
+      ...listAdditiveEntryIds(extended).filter((id) => !existingIds.includes(id)),
+    ];
+    return buildMergePatchRequest(
+      ref,
+      live,
+      withAddedAnnotations(extended, { [ADDED_ENTRIES_ANNOTATION]: ids.join(' ') }),
+    );
+  };
+  return writeWithConflictRetry(
+    context,
+    ref,
+    buildPatch,
+    `Added the release's new entries to ${formatObjectName(ref)}`,
+  );
+};
+
+/** A pod with `envFrom` would start without a key that its Secret gets a moment later. */
+const waitForSecretKeys = async (context: TaskContext, ref: ObjectRef, elapsedMs: Ms): Promise<TaskResult> => {
+  const source = await readLiveObject(context, ref);
+  if (!source.ok) return source.problem;
+  const name = source.value && findGeneratedSecretName(source.value);
+  if (source.value === null || name === null) return TASK_DONE;
+  const secret = await readLiveObject(context, createObjectRef(SECRET, ref.namespace, name));
+  // Without permission to read the Secret, only the kubelet waits, for the keys that the pods name.
+  if (!secret.ok) return secret.problem.kind === 'failed' ? TASK_DONE : secret.problem;
+  const missingKeys = listGeneratedSecretKeys(source.value).filter((key) => !(key in asRecord(secret.value?.['data'])));
+  if (missingKeys.length === 0) return TASK_DONE;
+  const why = `${formatObjectName(ref)} to write ${missingKeys.join(', ')} to Secret ${name}`;
+  if (elapsedMs < context.readyMs) return { kind: 'waiting', why };
+  return createTaskFailure('canary-not-ready', `Timed out waiting for ${why}. Check its events and its controller`);
+};
+
+export const listExtensionTasks = (context: TaskContext): readonly Task[] => {
+  const { extensions = [] } = context.plan;
+  return [
+    ...extensions.map((ref): Task => ({ key: buildTaskKey('extend', ref), run: () => extendObject(context, ref) })),
+    ...extensions.map(
+      (ref): Task => ({
+        key: buildTaskKey('await', ref),
+        run: (elapsedMs) => waitForSecretKeys(context, ref, elapsedMs),
+      }),
+    ),
+  ];
+};
+
+/** Removes the annotation. After a rollback the entries go too, unless stable was deployed by hand and may need them. */
+export const buildEndExtensionTask = (context: TaskContext, ref: ObjectRef, isRolledBack: boolean): Task => ({
+  key: buildTaskKey('end-extension', ref),
+  title: `restore ${formatObjectName(ref)}`,
+  run: async () => {
+    const isOldVersion = isRolledBack ? await isEveryStableOnOldVersion(context) : ok(false);
+    if (!isOldVersion.ok) return isOldVersion.problem;
+    return writeWithConflictRetry(context, ref, (live) => {
+      if (live === null || getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION) === undefined) return null;
+      const next = isOldVersion.value ? withoutEntries(live, readAddedEntryIds(live)) : live;
+      return buildMergePatchRequest(ref, live, withoutAnnotationKeys(next, [ADDED_ENTRIES_ANNOTATION]));
+    });
+  },
+});

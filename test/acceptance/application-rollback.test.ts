@@ -1,0 +1,65 @@
+// Tests that `command: rollback` undoes a release made with `apply`, or fails.
+import { expect, test } from 'vitest';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { expectFinding } from './findings.ts';
+import { expectStatus } from './rollout-control.ts';
+import { GOOD_IMAGE } from './shop.ts';
+import { inWholeReleaseShop, readSettingsVersion, type WholeReleaseShop } from './whole-release-shop.ts';
+
+const rollBack = (shop: WholeReleaseShop) => shop.release({ command: 'rollback', image: '' });
+
+/** Gives the ConfigMap a name of its own in each release, as Kustomize's generator does. */
+const deployWithGeneratedConfig = (shop: WholeReleaseShop, suffix: string) => {
+  shop.app.edit = (objects) =>
+    JSON.parse(JSON.stringify(objects).replaceAll('"settings"', `"settings-${suffix}"`)).map((object: KubeObject) =>
+      object.kind === 'ConfigMap' ? { ...object, metadata: { ...object.metadata, labels: { part: 'shop' } } } : object,
+    );
+  return shop.deploy(`registry.example/checkout:2.0.0-${suffix}`, { prune: 'part=shop' });
+};
+
+const listGeneratedConfig = ({ cluster }: WholeReleaseShop): readonly string[] =>
+  cluster.list('v1', 'ConfigMap', 'shop').flatMap(({ metadata }) => (metadata.labels?.['part'] ? metadata.name : []));
+
+test("`prune` keeps the previous version's config for a rollback, until the next release", () =>
+  inWholeReleaseShop('apply', async (shop) => {
+    await deployWithGeneratedConfig(shop, 'a');
+    await deployWithGeneratedConfig(shop, 'b');
+    expectFinding(await deployWithGeneratedConfig(shop, 'c'), 'prune-keeps-previous-config', 'note', 'settings-b');
+    expectStatus(await deployWithGeneratedConfig(shop, 'c'), 'unchanged', 'already-running', 0);
+    expect(listGeneratedConfig(shop)).toEqual(['settings-b', 'settings-c']);
+
+    expectStatus(await rollBack(shop), 'promoted', 'completed', 0);
+    expect(shop.versions().slice(0, 2)).toEqual(['2.0.0-b', '2.0.0-b']);
+
+    await deployWithGeneratedConfig(shop, 'd');
+    expect(listGeneratedConfig(shop)).toEqual(['settings-b', 'settings-d']);
+  }));
+
+const deployThenChangeOnly = async (shop: WholeReleaseShop, kind: string, data: Record<string, string>) => {
+  shop.app.edit = (objects) => objects;
+  await shop.deploy(GOOD_IMAGE);
+  shop.app.edit = (objects) => objects.map((object) => (object.kind === kind ? { ...object, data } : object));
+  expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
+};
+
+test('rejects the rollback of a release that changed only a Secret, and restarts nothing', () =>
+  inWholeReleaseShop('apply', async (shop) => {
+    await deployThenChangeOnly(shop, 'Secret', { KEY: btoa('a-rotated-key') });
+    const stable = structuredClone(shop.object('Deployment', 'checkout').spec);
+    const rollback = await rollBack(shop);
+
+    expectStatus(rollback, 'rejected', 'nothing-to-roll-back', 1);
+    expectFinding(rollback, 'rollback-restores-nothing', 'error');
+    expectFinding(rollback, 'rollback-incomplete', 'warning', 'Secret mail');
+    expect(shop.object('Deployment', 'checkout').spec).toEqual(stable);
+  }));
+
+test('rolls back a release that changed only a ConfigMap, without a warning about stable', () =>
+  inWholeReleaseShop('apply', async (shop) => {
+    await deployThenChangeOnly(shop, 'ConfigMap', { VERSION: 'other' });
+    const rollback = await rollBack(shop);
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(readSettingsVersion(shop)).toBe('1.4.2');
+    expect(rollback.result.warnings.join()).not.toContain('Deployment checkout');
+  }));

@@ -1,0 +1,3 @@
+# Each entry of `images` overrides `image` for one service.
+image: ""
+images: {}
