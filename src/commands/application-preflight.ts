@@ -30,7 +30,7 @@ import { checkServiceChanges } from '../whole-release/plan/service-ports.ts';
 import type { ResultOrFindings } from '../whole-release/source.ts';
 import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
 import { createApplicationLogger } from './application-logger.ts';
-import type { ReleaseInput } from './release.ts';
+import type { ReleaseInput } from './release-input.ts';
 
 /** The plan for a release without a canary: a first install, or one that leaves stable's pods unchanged. */
 export interface DirectReleasePlan {

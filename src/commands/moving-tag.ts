@@ -42,7 +42,7 @@ import {
 } from '../workloads/deployment/version/moving-tags.ts';
 import { buildSetImageOperations } from '../workloads/requests.ts';
 import { buildLockHeldRejection } from './recovery.ts';
-import type { ReleaseInput } from './release.ts';
+import type { ReleaseInput } from './release-input.ts';
 
 /** Stable's containers that use a tag without a digest, and the digest that they currently run. */
 interface StablePin {

@@ -3,15 +3,11 @@ import { type Finding, formatNoteLine, formatWarningText } from '../findings/fin
 import { toSavedFindings } from '../findings/saved.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { listRequestedImages } from '../kube/objects/manifest.ts';
-import type { Permission } from '../kube/objects/objects.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../model/group.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
-import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
-import type { Spec } from '../model/spec.ts';
-import type { StateStore } from '../ports/state-store.ts';
 import { buildFirstReleasePlan } from '../preflight/first-release.ts';
 import { validateAndPlanCheckJobs } from '../preflight/jobs.ts';
 import { buildPlanDetails, combinePlanDetails } from '../preflight/plan-details.ts';
@@ -21,7 +17,7 @@ import { withWorkflowChecks } from '../preflight/workflows.ts';
 import { buildWorkloadRequest } from '../preflight/workload-request.ts';
 import { combineMembers } from '../rollout/machine/group/view.ts';
 import { createInitialRollout } from '../rollout/machine/start.ts';
-import { createContextForRollout, type JobDependencies } from '../rollout/reconciler/context.ts';
+import { createContextForRollout } from '../rollout/reconciler/context.ts';
 import {
   type PreparedFirstRelease,
   recoverFirstRelease,
@@ -33,8 +29,7 @@ import { reserveDeployments } from '../rollout/reconciler/reservations.ts';
 import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../util/batches.ts';
-import type { Ms } from '../util/units.ts';
-import type { Application } from '../whole-release/application.ts';
+import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
 import {
   buildPlanOutcomeWithoutCanary,
   createNamespaceIfRequested,
@@ -44,69 +39,9 @@ import {
 import type { CanaryPlans, DirectReleasePlan } from './application-preflight.ts';
 import { runReleasePreflight, selectMemberInput } from './application-preflight.ts';
 import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
+import type { ReleaseInput } from './release-input.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
-import {
-  areRelatedRolloutsUnchanged,
-  backOffAfterLockCollision,
-  type Turn,
-  type TurnInput,
-  waitForRelatedRollouts,
-} from './turns.ts';
-
-/** The spec and the dependencies that one release needs. */
-export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
-  readonly spec: Spec;
-  readonly run: RunInfo;
-  readonly rolloutId: string;
-  /** The RBAC permissions that the metrics providers need in the cluster. */
-  readonly sourcePermissions: readonly Permission[];
-  /** Notices about the metrics providers, which only `command: plan` shows. */
-  readonly sourceNotices: readonly Finding[];
-  readonly store: StateStore;
-  /** Provides the Helm chart or the manifests of a release with the `helm` or `apply` input. */
-  readonly files: Application;
-}
-
-/**
- * A release waits this long for an API server that is restarting or shedding load. A running rollout tolerates the same
- * outage.
- */
-const API_OUTAGE_TIMEOUT_MS: Ms = 30_000;
-const API_RETRY_INTERVAL_MS: Ms = 3_000;
-
-/** Finds a transient API server error among the reasons why a release was rejected. Returns null if there is none. */
-const findTransientApiError = ({ outcome }: JobResult): Finding | null => {
-  if (outcome.kind !== 'rejected') return null;
-  const isTransient = ({ severity, code, passes }: Finding): boolean =>
-    severity === 'error' && code === 'cluster-unreachable' && passes !== undefined;
-  return outcome.findings.find(isTransient) ?? null;
-};
-
-/**
- * Retries `operation` while the API server is unreachable. `command: plan` does not retry, because the user may just be
- * testing the cluster's address.
- */
-const retryDuringApiOutage = async <Value>(
-  input: ReleaseInput,
-  operation: (isFirstAttempt: boolean) => Promise<Value>,
-  findOutageError: (result: Value) => Finding | null,
-): Promise<Value> => {
-  const { clock, cancelled, spec } = input;
-  let giveUpAt: Ms | null = null;
-  for (;;) {
-    const result = await operation(giveUpAt === null);
-    const outageError = findOutageError(result);
-    if (outageError === null || spec.command === 'plan' || cancelled.aborted) return result;
-    if (giveUpAt === null) {
-      const text = `${outageError.message}. Retrying for up to ${API_OUTAGE_TIMEOUT_MS / 1000}s`;
-      input.log({ at: clock.now(), group: 'Prepare', level: 'info', text });
-      giveUpAt = clock.now() + API_OUTAGE_TIMEOUT_MS;
-    } else if (clock.now() >= giveUpAt) {
-      return result;
-    }
-    await clock.sleepUntil(clock.now() + API_RETRY_INTERVAL_MS, cancelled).catch(() => undefined);
-  }
-};
+import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
 
 /** Resumes or ends any rollout that an earlier run left open, and checks the order of workflow runs. */
 export const recoverRolloutsOfEarlierRuns = (input: ReleaseInput): Promise<RecoveryResult> =>

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { finishRolloutInPostStep } from '../../../src/commands/post-step.ts';
-import { type ReleaseInput, runCanaryRelease } from '../../../src/commands/release.ts';
+import { runCanaryRelease } from '../../../src/commands/release.ts';
+import type { ReleaseInput } from '../../../src/commands/release-input.ts';
 import { createObjectRef, POD } from '../../../src/kube/objects/objects.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import type { AcquireLockResult, SavedRollout, StateStore } from '../../../src/ports/state-store.ts';
