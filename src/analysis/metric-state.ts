@@ -1,7 +1,7 @@
 import type { PendingShareCounts } from '../model/metric.ts';
+import type { MetricSpec } from '../model/metric-spec.ts';
 import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
-import type { MetricSpec } from '../model/spec.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { NO_EVIDENCE } from './comparison/evidence.ts';
 import { getMetricCalibration } from './comparison/verdict.ts';

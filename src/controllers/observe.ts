@@ -11,8 +11,8 @@ import {
   toCacheKey,
 } from '../kube/objects/objects.ts';
 import type { Observation, VersionStatus } from '../model/observation.ts';
-import type { Target } from '../model/plan.ts';
 import { readPodHealth } from '../model/pod-health.ts';
+import type { Target } from '../model/target.ts';
 import { buildTrafficSplitFromWeight } from '../model/traffic.ts';
 import type { CallProblem, CallResult } from '../ports/cluster.ts';
 import type { ExternalController } from '../ports/external-controller.ts';

@@ -1,9 +1,10 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { DEPLOYMENT, formatObjectRef, type Permission } from '../kube/objects/objects.ts';
 import type { ReleaseNote } from '../model/external-note.ts';
+import type { MetricSpec } from '../model/metric-spec.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
-import type { Target } from '../model/plan.ts';
-import type { MetricSpec, Spec } from '../model/spec.ts';
+import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import { validateMetrics } from '../preflight/validate-metrics.ts';
 import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
 import { formatWeight } from '../util/format.ts';

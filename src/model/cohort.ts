@@ -1,5 +1,5 @@
-import type { Target } from './plan.ts';
 import type { Rollout } from './rollout.ts';
+import type { Target } from './target.ts';
 import type { Traffic } from './traffic.ts';
 
 /**

@@ -1,8 +1,10 @@
 // A group is a release of several Deployments with one verdict. Each changed Deployment is a member, with a rollout of
 // its own. The members share one lock and one saved state. The first member leads: it runs the migrations and Helm.
-import type { Plan, Target } from './plan.ts';
+
+import type { Plan } from './plan.ts';
 import type { Rollout } from './rollout.ts';
 import type { Spec } from './spec.ts';
+import type { Target } from './target.ts';
 
 /** Lists the Deployments that the `deployment` input names. */
 export const listNamedDeployments = ({ deployment, group }: Pick<Spec, 'deployment' | 'group'>): readonly string[] =>

@@ -1,6 +1,6 @@
 import type { VersionRole } from '../util/units.ts';
-import type { Target } from './plan.ts';
 import type { Placeholder } from './spec.ts';
+import type { Target } from './target.ts';
 
 /** Returns the values of the query placeholders that are known before the rollout starts. */
 export const getStaticPlaceholderValues = (

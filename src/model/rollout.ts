@@ -1,11 +1,11 @@
 import { z } from 'zod';
-import type { Json, Ms } from '../util/units.ts';
-import { type ApplicationProgress, type ApplicationStep, applicationProgressSchema } from './application.ts';
-import { requestedCheckSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
+import type { Ms } from '../util/units.ts';
+import { type ApplicationStep, applicationProgressSchema } from './application.ts';
+import { requestedCheckSchema } from './checks.ts';
 import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
 import type { FollowedReleaseState } from './external.ts';
-import { type LoadRound, loadStateSchema } from './load.ts';
-import { type LogsReading, logsStateSchema } from './logs.ts';
+import { loadStateSchema } from './load.ts';
+import { logsStateSchema } from './logs.ts';
 import {
   bypassCountSchema,
   type EvidenceStream,
@@ -25,9 +25,9 @@ import {
 } from './observation.ts';
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
 import { podsStateSchema } from './pods-state.ts';
-import { type Reason, type ReasonCode, reasonCodeSchema, reasonSchema } from './reason.ts';
+import { reasonCodeSchema, reasonSchema } from './reason.ts';
 import { recheckSchema } from './recheck.ts';
-import type { Sample, SampleRequest } from './sample.ts';
+import type { SampleRequest } from './sample.ts';
 import {
   basisPointsSchema,
   buildPerVersionSchema,
@@ -43,7 +43,7 @@ import {
 import { serviceProfileSchema } from './service-profile.ts';
 import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
 
-// Types and schemas for the state of a rollout, and for the events and effects of its state machine.
+// Types and schemas for the state of a rollout, and for the effects of its state machine.
 
 /**
  * The stages that make up the phases of a rollout. The files in `machine/phases/` define which stages each phase has,
@@ -515,53 +515,7 @@ export interface Rollout extends Infer<typeof rolloutSchema> {
 
 export type UnanalysedPeriod = Rollout['unwatched'][number];
 
-// --- events and effects -----------------------------------------------------
-
-/**
- * The result of running some of a release's tasks, such as a Helm upgrade or a migration. The remaining tasks run once
- * this progress has been saved.
- */
-export interface ApplicationAdvance {
-  readonly progress: ApplicationProgress;
-  readonly waitingFor: string | null;
-  /** Stable's pod template, as Helm wrote it. */
-  readonly template?: Json;
-  /** Why stable cannot be updated. If set, the promotion is undone. */
-  readonly undoes?: Reason;
-}
-
-export type WriteOutcome =
-  | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: ApplicationAdvance }
-  /**
-   * The write was rejected. `final` is true if a retry cannot help. Examples are an invalid request, a missing RBAC
-   * permission, or an object that has lost the rollout's ownership annotation. A rollback retries even a final
-   * rejection, unless the lock is lost.
-   */
-  | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string; readonly final: boolean }
-  | { readonly kind: 'failed'; readonly code: ReasonCode; readonly reason: string };
-
-export type RolloutEvent = { readonly now: Ms } & (
-  | { readonly kind: 'started' }
-  | { readonly kind: 'observed'; readonly effect: number; readonly observation: Observation }
-  | { readonly kind: 'observe-failed'; readonly effect: number; readonly code: ReasonCode; readonly reason: string }
-  | { readonly kind: 'written'; readonly effect: number; readonly outcome: WriteOutcome }
-  | { readonly kind: 'saved'; readonly effect: number; readonly revision: number }
-  | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string; readonly code?: ReasonCode }
-  | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
-  | { readonly kind: 'logs-read'; readonly effect: number; readonly reading: LogsReading }
-  | { readonly kind: 'smoked'; readonly effect: number; readonly outcome: SmokeOutcome }
-  | { readonly kind: 'loaded'; readonly effect: number; readonly rounds: readonly LoadRound[] }
-  | { readonly kind: 'workflow-seen'; readonly effect: number; readonly outcome: WorkflowOutcome }
-  | { readonly kind: 'woke'; readonly effect: number }
-  | { readonly kind: 'commanded'; readonly command: RolloutCommand }
-  | { readonly kind: 'acknowledged'; readonly effect: number; readonly done: boolean }
-  | { readonly kind: 'cancel-requested'; readonly wayBackSent: boolean }
-  /** The number of ready canary pods has just dropped. */
-  | { readonly kind: 'pods-lost' }
-  /** Another Deployment of the same release had an event. */
-  | { readonly kind: 'group-changed' }
-  | { readonly kind: 'lock-lost'; readonly how: string }
-);
+// --- effects ----------------------------------------------------------------
 
 /**
  * An operation that the state machine asks the reconciler to perform, such as a write, a poll or a timer. Each effect

@@ -3,8 +3,9 @@ import type { Ms, VersionRole } from '../util/units.ts';
 import type { PlannedProvider } from './buckets.ts';
 import type { MetricEndpoint } from './endpoint.ts';
 import type { GeneratedRequest } from './load.ts';
+import type { LatencySpec } from './metric-spec.ts';
 import type { ReasonCode } from './reason.ts';
-import type { LatencySpec, Placeholder } from './spec.ts';
+import type { Placeholder } from './spec.ts';
 
 /**
  * The series of one cumulative counter. Its points are counter values, never rates. They are ordered oldest first, with

@@ -1,7 +1,7 @@
 // The differences between the three kinds of workload. The canary is a Deployment that the rollout creates, a
 // Deployment that the user provides, or a revision, as in Knative. Some code also tests `target.pair` or
 // `target.succeeds` directly.
-import type { Target } from './plan.ts';
+import type { Target } from './target.ts';
 
 export interface WorkloadKind {
   /**

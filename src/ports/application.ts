@@ -1,6 +1,7 @@
 import type { ApplicationStep } from '../model/application.ts';
 import type { Plan } from '../model/plan.ts';
-import type { Rollout, WriteOutcome } from '../model/rollout.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { WriteOutcome } from '../model/rollout-events.ts';
 import type { EnvironmentVariables } from './host.ts';
 
 export type ProgramResult =

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../kube/objects/objects.ts';
-import type { Target } from '../model/plan.ts';
+import type { Target } from '../model/target.ts';
 
 /**
  * Describes the well-known counters and histograms of a router, or of a convention such as OpenTelemetry. A preset

@@ -1,8 +1,9 @@
 import type { Finding } from '../findings/finding.ts';
 import type { KubeObject, ListRef, ObjectCache, Permission, ResourceKind } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
-import type { Plan, Target } from '../model/plan.ts';
+import type { Plan } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { TrafficRouter } from './traffic-router.ts';
 
 /** A kind of object that can route user traffic to a Service, in an API version that the cluster serves. */

@@ -9,7 +9,7 @@ import type {
   ResourceKind,
   WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { Target } from '../model/plan.ts';
+import type { Target } from '../model/target.ts';
 import type { RouterCapabilities, Traffic, Verification } from '../model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
 

@@ -1,7 +1,8 @@
 import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectCache, ObjectRef, Permission, WriteRequest } from '../kube/objects/objects.ts';
-import type { Plan, Target } from '../model/plan.ts';
+import type { Plan } from '../model/plan.ts';
 import type { StageProgress } from '../model/rollout.ts';
+import type { Target } from '../model/target.ts';
 
 /**
  * The patches that the watchdog sends if the runner stops renewing the Lease. They are planned when the watchdog

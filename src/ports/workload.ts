@@ -10,9 +10,10 @@ import type {
   WriteRequest,
 } from '../kube/objects/objects.ts';
 import type { PeakResources } from '../model/outcome.ts';
-import type { CopiedResource, Plan, Target, UnroutedTarget } from '../model/plan.ts';
+import type { Plan } from '../model/plan.ts';
 import type { StageProgress, VersionStatus, WorkloadStage } from '../model/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../model/spec.ts';
+import type { CopiedResource, Target, UnroutedTarget } from '../model/target.ts';
 import type { Cohort } from '../model/traffic.ts';
 import type { Json, Result, VersionRole } from '../util/units.ts';
 

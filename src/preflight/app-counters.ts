@@ -1,8 +1,8 @@
 // Discovers an app's request counters from the metrics provider. Apps name their counters freely, so no list of names
 // is complete.
 
+import type { MetricSpec } from '../model/metric-spec.ts';
 import type { BoundQuery, Series } from '../model/sample.ts';
-import type { MetricSpec } from '../model/spec.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { PresetVariant } from '../ports/preset.ts';
 import { getHttpStatusClass, HTTP_ERROR_PATTERN, isStatusLabel } from '../promql/statuses.ts';

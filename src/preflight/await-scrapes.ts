@@ -3,7 +3,7 @@
 import type { Finding } from '../findings/finding.ts';
 import type { ObjectCache } from '../kube/objects/objects.ts';
 import type { JournalEntry } from '../model/journal.ts';
-import type { Target } from '../model/plan.ts';
+import type { Target } from '../model/target.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Ms } from '../util/units.ts';

@@ -13,8 +13,8 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
-import type { Target, UnroutedTarget } from '../model/plan.ts';
 import type { RouteChoice, Spec } from '../model/spec.ts';
+import type { Target, UnroutedTarget } from '../model/target.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { TrafficPathKind } from '../ports/rule.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';

@@ -12,8 +12,9 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { Plan, Target } from '../model/plan.ts';
+import type { Plan } from '../model/plan.ts';
 import type { WorkloadStage } from '../model/rollout.ts';
+import type { Target } from '../model/target.ts';
 import { buildTrafficSplitFromWeight } from '../model/traffic.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';

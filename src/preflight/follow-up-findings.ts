@@ -16,9 +16,9 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import { parseServiceHost, type ServiceHost } from '../kube/objects/service-host.ts';
-import type { Target, UnroutedTarget } from '../model/plan.ts';
 import { explainTooFewPodsForFirstWeight, suggestReplicaWeights } from '../model/pod-share.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target, UnroutedTarget } from '../model/target.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { ClusterCheck, RuleContext } from '../ports/rule.ts';

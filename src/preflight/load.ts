@@ -15,8 +15,9 @@ import {
   type PlannedRequest,
   type UnsentLoadRequest,
 } from '../model/load.ts';
-import type { Plan, Target } from '../model/plan.ts';
+import type { Plan } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { LoadSender } from '../ports/load-sender.ts';
 import type { Workload } from '../ports/workload.ts';

@@ -19,8 +19,8 @@ import {
 } from '../kube/objects/rbac.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import { getStateOwner } from '../model/group.ts';
-import type { Target } from '../model/plan.ts';
 import type { CopiedKind, Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';

@@ -1,7 +1,7 @@
 import type { RuleId } from '../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { toSentence } from '../findings/sentence.ts';
-import type { LatencySpec, MetricSpec, PresetSpec } from '../model/spec.ts';
+import type { LatencySpec, MetricSpec, PresetSpec } from '../model/metric-spec.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import { unwrapNativeHistogramCount } from '../promql/selectors.ts';
 

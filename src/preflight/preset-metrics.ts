@@ -1,7 +1,7 @@
 // Builds the error rate and latency metrics for one of a preset's alternative sets of metric and label names.
 
-import type { Target } from '../model/plan.ts';
-import type { CountedSpec, LatencySpec, PresetSpec } from '../model/spec.ts';
+import type { CountedSpec, LatencySpec, PresetSpec } from '../model/metric-spec.ts';
+import type { Target } from '../model/target.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import { toNativeHistogramCount } from '../promql/selectors.ts';
 import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';

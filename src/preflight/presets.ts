@@ -1,9 +1,9 @@
 // Resolves each `preset` to the metrics that have data for stable.
 
 import { createFinding, type Finding } from '../findings/finding.ts';
+import type { ConfiguredMetric, LatencySpec, MetricSpec, PresetSpec } from '../model/metric-spec.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
-import type { Target } from '../model/plan.ts';
-import type { ConfiguredMetric, LatencySpec, MetricSpec, PresetSpec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { discoverAppCounters, type SeriesBrowser } from './app-counters.ts';

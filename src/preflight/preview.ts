@@ -3,8 +3,8 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
 import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../model/cohort-text.ts';
-import type { Target, UnroutedTarget } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target, UnroutedTarget } from '../model/target.ts';
 import type { Cohort } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { formatWeight } from '../util/format.ts';

@@ -12,8 +12,8 @@ import {
   splitPermissionsIntoTiers,
   toConditionalPermission,
 } from '../kube/objects/rbac.ts';
-import type { Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { AccessReviewRequest, Cluster } from '../ports/cluster.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { findClosestName } from '../util/name-suggestions.ts';

@@ -3,8 +3,8 @@
 import { downgradeAllowedErrors } from '../findings/allow.ts';
 import { type Finding, hasErrors } from '../findings/finding.ts';
 import { formatObjectRef, type ObjectCache, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
-import type { Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { ok, problem, type Result } from '../util/units.ts';

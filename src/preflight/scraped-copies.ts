@@ -15,8 +15,8 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import { parseResourceQuantity } from '../kube/objects/quantity.ts';
-import type { CopiedResource, Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { CopiedResource, Target } from '../model/target.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';

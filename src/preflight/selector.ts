@@ -10,9 +10,10 @@ import {
   POD,
 } from '../kube/objects/objects.ts';
 import { getServiceSelector, type Labels, matchesLabelSelector } from '../kube/objects/selecting.ts';
+import type { ConfiguredMetric } from '../model/metric-spec.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
-import type { Target } from '../model/plan.ts';
-import type { ConfiguredMetric, Spec } from '../model/spec.ts';
+import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { getPodLabelsByVersion } from '../workloads/deployment/canary/coverage.ts';
 import { findVersionDeployment, getServiceRef } from '../workloads/deployment/canary/version-objects.ts';

@@ -13,8 +13,9 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import type { SmokeCheck } from '../model/checks.ts';
-import type { Plan, PlannedCheck, Target } from '../model/plan.ts';
+import type { Plan, PlannedCheck } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload } from '../ports/workload.ts';

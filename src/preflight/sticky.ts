@@ -1,9 +1,9 @@
 // Validates `sticky` against the router, and names the rollout's cookie.
 
 import { createFinding, type Finding } from '../findings/finding.ts';
-import type { UnroutedTarget } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
 import { buildStickyCookie } from '../model/sticky.ts';
+import type { UnroutedTarget } from '../model/target.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 
 const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {

@@ -2,8 +2,8 @@
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
+import type { MeasuredSpec, MetricSpec, StableCheck } from '../model/metric-spec.ts';
 import type { Sample } from '../model/sample.ts';
-import type { MeasuredSpec, MetricSpec, StableCheck } from '../model/spec.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 
 /** Returns the current result of a metric's query for stable. */

@@ -3,8 +3,8 @@
 import { findCopyableKind, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
 import { getApiGroup, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
 import { mergePermissions } from '../kube/objects/rbac.ts';
-import type { Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 
 /**

@@ -2,8 +2,8 @@
 
 import type { Finding } from '../findings/finding.ts';
 import { getCachedObject, type ObjectCache, type ObjectRef } from '../kube/objects/objects.ts';
-import type { Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { checkRouterObjectNamesFree, listRouterCreatedRefs } from '../rollout/reconciler/router-objects.ts';

@@ -3,8 +3,8 @@
 import { isListedInAllowInput } from '../findings/allow.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, toCacheKey } from '../kube/objects/objects.ts';
-import type { Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import type { RouterCapabilities } from '../model/traffic.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { GranularityLimit, TrafficRouter } from '../ports/traffic-router.ts';

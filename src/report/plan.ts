@@ -6,12 +6,13 @@ import {
   getMaxMetricsBucketWaitPerStep,
 } from '../analysis/counting/planned-buckets.ts';
 import { computeMinStepDuration } from '../analysis/thresholds/query-windows.ts';
+import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/metric-spec.ts';
 import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
-import type { Plan, PlannedStep, Target } from '../model/plan.ts';
+import type { Plan, PlannedStep } from '../model/plan.ts';
 import { doesHelmRunLast } from '../model/serving.ts';
-import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { roundOffFloatError } from '../promql/arithmetic.ts';
 import { formatPlanAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';

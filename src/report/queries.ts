@@ -1,9 +1,9 @@
 // Renders a metric's queries so that they can be pasted into Prometheus.
 
+import type { LatencySpec, MetricSpec } from '../model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { bindPlaceholders } from '../model/placeholders.ts';
-import type { Target } from '../model/plan.ts';
-import type { LatencySpec, MetricSpec } from '../model/spec.ts';
+import type { Target } from '../model/target.ts';
 import {
   buildRangeQuery,
   toHistogramSumSelector,

@@ -1,6 +1,7 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
 import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/comparison/slowdown.ts';
 import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
+import type { LatencySpec } from '../model/metric-spec.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -16,7 +17,6 @@ import {
   toSlowRequestCountKey,
 } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
-import type { LatencySpec } from '../model/spec.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../util/format.ts';
 import type { VersionRole } from '../util/units.ts';

@@ -3,11 +3,12 @@
 import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
 import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
 import { LOGS_METRIC_NAME } from '../model/logs.ts';
+import type { MetricSpec } from '../model/metric-spec.ts';
 import type { RunOutcome } from '../model/outcome.ts';
-import type { ContainerImage, Plan, PlannedStep, Target } from '../model/plan.ts';
+import type { ContainerImage, Plan, PlannedStep } from '../model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
-import type { MetricSpec } from '../model/spec.ts';
 import { hasStageFlag } from '../model/stage-flags.ts';
+import type { Target } from '../model/target.ts';
 import type { VerificationLevel } from '../model/traffic.ts';
 import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
 import { formatWeight } from '../util/format.ts';

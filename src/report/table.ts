@@ -1,7 +1,7 @@
 import { markdownTable } from 'markdown-table';
+import type { MetricSpec } from '../model/metric-spec.ts';
 import type { PlannedStep } from '../model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
-import type { MetricSpec } from '../model/spec.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import { formatRatio, formatWeight } from '../util/format.ts';
 import { formatCommandActor } from './audit.ts';

@@ -10,7 +10,7 @@ import {
   type ObjectRef,
   type ResourceKind,
 } from '../kube/objects/objects.ts';
-import type { Target } from '../model/plan.ts';
+import type { Target } from '../model/target.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { asRecord, isRecord, toCanonicalJson } from '../util/shape.ts';
 import { problem } from '../util/units.ts';

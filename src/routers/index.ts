@@ -1,6 +1,6 @@
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import { albRouter } from './alb/alb.ts';
-import { apisixRouter } from './apisix.ts';
+import { apisixRouter } from './apisix/apisix.ts';
 import { appMeshRouter } from './appmesh.ts';
 import { consulRouter } from './consul.ts';
 import { contourRouter } from './contour.ts';

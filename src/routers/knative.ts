@@ -30,7 +30,7 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../kube/objects/objects.ts';
-import type { Target } from '../model/plan.ts';
+import type { Target } from '../model/target.ts';
 import { buildTrafficSplitFromWeight, type Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { formatWeight } from '../util/format.ts';

@@ -19,8 +19,8 @@ import {
   type WriteRequest,
 } from '../kube/objects/objects.ts';
 import { isExistingCanaryOnOriginalImages } from '../kube/objects/pair.ts';
-import type { Target } from '../model/plan.ts';
 import { computeCanaryShareOfPods, countCanaryPodsForWeight } from '../model/pod-share.ts';
+import type { Target } from '../model/target.ts';
 import { buildTrafficSplitFromWeight, type Verification } from '../model/traffic.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';

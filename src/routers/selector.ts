@@ -29,7 +29,7 @@ import {
   type WriteRequest,
 } from '../kube/objects/objects.ts';
 import { getServiceSelector, type Labels } from '../kube/objects/selecting.ts';
-import type { Target } from '../model/plan.ts';
+import type { Target } from '../model/target.ts';
 import { buildTrafficSplitFromWeight, type Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { toCanonicalJson } from '../util/shape.ts';

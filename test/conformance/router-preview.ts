@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
 import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
-import type { Target } from '../../src/model/plan.ts';
+import type { Target } from '../../src/model/target.ts';
 import type { Cohort, Traffic } from '../../src/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
 import {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
-import type { Target } from '../../src/model/plan.ts';
+import type { Target } from '../../src/model/target.ts';
 import { buildTrafficSplitFromWeight, type Traffic } from '../../src/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
 import {

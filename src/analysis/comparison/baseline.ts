@@ -1,10 +1,10 @@
 // With `route: selector` the versions never have users at the same time. Stable is counted before the switch, and the canary is
 // compared with that baseline afterwards.
 import type { Evidence } from '../../model/metric.ts';
-import type { Target } from '../../model/plan.ts';
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { EvidenceStream, MetricState, Rollout } from '../../model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
-import type { MetricSpec } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import { formatCount } from '../../util/format.ts';
 import type { VersionRole } from '../../util/units.ts';
 import { listRequestSeries } from '../counting/new-series.ts';

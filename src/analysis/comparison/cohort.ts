@@ -1,5 +1,5 @@
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../model/rollout.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import { computeFailureRatio } from './evidence.ts';
 import { formatFailureRates } from './verdict-text.ts';
 

@@ -1,10 +1,10 @@
 // The types that the scoring of a metric and the wording of its verdict share.
 
 import type { EvidenceStart } from '../../model/metric.ts';
+import type { CountedSpec, LatencySpec } from '../../model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../model/plan.ts';
 import type { Symptom } from '../../model/recheck.ts';
 import type { EvidenceStream, MetricState } from '../../model/rollout.ts';
-import type { CountedSpec, LatencySpec } from '../../model/spec.ts';
 import type { VersionRole } from '../../util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import type { EvidenceSettings } from './evidence.ts';

@@ -1,8 +1,9 @@
 // Besides errors and slow requests, a preset counts other ways in which a user misses a timely, successful response.
 // Each is a signal with its own sequential test, and with a fixed part of its metric's weight in the evidence score.
+
+import type { CountedSpec, LatencySpec } from '../../model/metric-spec.ts';
 import type { Doubt, Symptom } from '../../model/recheck.ts';
 import { isPresetCheckEnabled, type PresetFailureCause } from '../../model/signals.ts';
-import type { CountedSpec, LatencySpec } from '../../model/spec.ts';
 
 /** The part of an error metric's weight that each signal gets. The overall error rate keeps the rest. */
 const SIGNAL_WEIGHTS = { 'per-route': 0.2, 'client-errors': 0.06, unanswered: 0.08 } as const;

@@ -1,6 +1,7 @@
 // Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
 // a change from 21 ms to 24 ms can move every request across a bucket boundary.
 import type { LatencyProfiles, MetricState } from '../../model/metric.ts';
+import type { LatencySpec, MetricSpec } from '../../model/metric-spec.ts';
 import {
   getRouteCount,
   LATENCY_SUM_KEY,
@@ -11,7 +12,6 @@ import {
   sumCountsOverHttpRoutes,
   toSlowRequestCountKey,
 } from '../../model/readings.ts';
-import type { LatencySpec, MetricSpec } from '../../model/spec.ts';
 import { computeKlDivergence } from './evidence.ts';
 import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEYS } from './latency-profiles.ts';
 import { scorePoissonExcess } from './poisson.ts';

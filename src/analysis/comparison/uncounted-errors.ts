@@ -2,10 +2,10 @@
 // not exported, or leave out a status. The 5xx responses among the `requests` series still reveal those errors.
 
 import type { UncountedErrors } from '../../model/metric.ts';
+import type { CountedSpec, MetricSpec } from '../../model/metric-spec.ts';
 import { findPlaceholders } from '../../model/placeholders.ts';
 import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
-import type { CountedSpec, MetricSpec } from '../../model/spec.ts';
 import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../../promql/expression.ts';
 import { classifyStatusMatcher, isServerError } from '../../promql/statuses.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';

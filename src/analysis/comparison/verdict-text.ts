@@ -1,7 +1,7 @@
 import type { Evidence, EvidenceStart } from '../../model/metric.ts';
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../model/plan.ts';
 import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../model/rollout.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../../util/format.ts';
 import type { VersionRole } from '../../util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';

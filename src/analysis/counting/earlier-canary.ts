@@ -1,9 +1,9 @@
 // A router names its series after the canary Service, so the canaries of consecutive releases share them. Between two releases
 // the router may keep counting, or delete the series and start them again at 0. Prometheus returns the old points either way.
 
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample, Series } from '../../model/sample.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import type { SampleLookup } from '../metric-state.ts';
 import { forgetDeletedSeries } from './counting.ts';

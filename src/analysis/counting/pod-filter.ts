@@ -1,5 +1,5 @@
-import type { Target } from '../../model/plan.ts';
 import type { Sample, Series } from '../../model/sample.ts';
+import type { Target } from '../../model/target.ts';
 
 /**
  * Removes the other version's pods from a sample. A selector such as `pod=~"web.*"` also matches the pods of

@@ -1,9 +1,9 @@
 // Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
 
 import type { RequestCounts } from '../../model/metric.ts';
+import type { CountedSpec, LatencySpec, MetricSpec } from '../../model/metric-spec.ts';
 import type { Calibration } from '../../model/plan.ts';
 import type { Sample } from '../../model/sample.ts';
-import type { CountedSpec, LatencySpec, MetricSpec } from '../../model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { listPodCountsPerScrapeInterval, type PodInterval } from './history.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';

@@ -1,8 +1,9 @@
 // Measures the service's warm-up and routed share during a rollout, for the next release.
+
+import type { LatencySpec } from '../../model/metric-spec.ts';
 import { REQUESTS_KEY, sumCountsOverHttpRoutes } from '../../model/readings.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { ServiceProfile } from '../../model/service-profile.ts';
-import type { LatencySpec } from '../../model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { isSlowNow } from '../comparison/slowdown.ts';
 import { measureRoutedShare } from '../comparison/unanswered.ts';

@@ -1,9 +1,9 @@
 // Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary,
 // stable before its update, or an incident from before the canary existed.
 
+import { hasRelativeThreshold, type MeasuredSpec } from '../../model/metric-spec.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import type { Sample, ShortenedQuery } from '../../model/sample.ts';
-import { hasRelativeThreshold, type MeasuredSpec } from '../../model/spec.ts';
 import { type Expression, parsePromql } from '../../promql/expression.ts';
 import {
   comparesDifferentRanges,

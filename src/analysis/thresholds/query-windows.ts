@@ -1,7 +1,7 @@
 // Computes how long a weight must be held before a query can measure it.
 
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { Plan } from '../../model/plan.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import { classifyQueryLookback } from '../../promql/ranges.ts';
 import type { Ms } from '../../util/units.ts';
 import { computeMinHoldForProviderDelay } from '../counting/planned-buckets.ts';

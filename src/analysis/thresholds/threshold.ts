@@ -1,6 +1,6 @@
+import type { MeasuredSpec } from '../../model/metric-spec.ts';
 import { findPlaceholders } from '../../model/placeholders.ts';
 import type { MetricVerdict, Rollout } from '../../model/rollout.ts';
-import type { MeasuredSpec } from '../../model/spec.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { listExpressionSelectors, parsePromql } from '../../promql/expression.ts';
 import { classifyQueryLookback } from '../../promql/ranges.ts';

@@ -1,7 +1,8 @@
 import type { MetricEndpoint } from '../../model/endpoint.ts';
 import { bindEndpointQueryPlaceholders, bindUrlPlaceholders } from '../../model/endpoint-placeholders.ts';
+import { type ConfiguredMetric, hasRelativeThreshold } from '../../model/metric-spec.ts';
 import { findPlaceholders, findUnclosedPlaceholders } from '../../model/placeholders.ts';
-import { type ConfiguredMetric, hasRelativeThreshold, PLACEHOLDERS } from '../../model/spec.ts';
+import { PLACEHOLDERS } from '../../model/spec.ts';
 import { parseJsonPath } from '../../util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import type { ConfigReporter } from '../text/reporter.ts';

@@ -1,5 +1,6 @@
 import { LOGS_PRESET } from '../../model/logs.ts';
-import type { AnalysisSpec, ConfiguredMetric } from '../../model/spec.ts';
+import type { ConfiguredMetric } from '../../model/metric-spec.ts';
+import type { AnalysisSpec } from '../../model/spec.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 

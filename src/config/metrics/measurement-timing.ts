@@ -1,6 +1,6 @@
 // Warns about `every` and `failure-limit` values that do not fit the length of the steps.
 
-import type { ConfiguredMetric } from '../../model/spec.ts';
+import type { ConfiguredMetric } from '../../model/metric-spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { formatDurationInput } from '../text/durations.ts';
 import type { ConfigReporter, ReportWarning } from '../text/reporter.ts';

@@ -2,7 +2,7 @@
 // suspected mistake is a warning, and becomes an error only if stable's data confirms it.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import type { ConfiguredMetric, StableCheck } from '../../model/spec.ts';
+import type { ConfiguredMetric, StableCheck } from '../../model/metric-spec.ts';
 import { listExpressionSelectors, parsePromql } from '../../promql/expression.ts';
 import type { ConfigReporter, ReportWarning } from '../text/reporter.ts';
 import { quoteUserValue } from '../text/words.ts';

@@ -1,4 +1,4 @@
-import type { MeasuredSpec, StableCheck } from '../../model/spec.ts';
+import type { MeasuredSpec, StableCheck } from '../../model/metric-spec.ts';
 import { roundOffFloatError } from '../../promql/arithmetic.ts';
 import {
   getScalarText,

@@ -1,6 +1,6 @@
 // Finds `min` and `max` thresholds that no version could pass, or that none could fail.
 
-import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../model/spec.ts';
+import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../model/metric-spec.ts';
 import { evaluateConstantExpression, roundOffFloatError } from '../../promql/arithmetic.ts';
 import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../promql/expression.ts';
 import { findUnitByName } from '../hints/numbers.ts';

@@ -1,7 +1,7 @@
 // Finds queries that miss the canary, because they select by the Deployment's name or look too far back.
 
+import type { ConfiguredMetric, StableCheck } from '../../model/metric-spec.ts';
 import { findPlaceholders } from '../../model/placeholders.ts';
-import type { ConfiguredMetric, StableCheck } from '../../model/spec.ts';
 import {
   type Expression,
   isBinaryOperation,

@@ -1,7 +1,7 @@
 // Checks the inputs of a release for conflicts with each other. Each input has already been parsed on its own.
 
+import type { ConfiguredMetric } from '../../model/metric-spec.ts';
 import type { SourcesSpec } from '../../model/providers-spec.ts';
-import type { ConfiguredMetric } from '../../model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/measurement-timing.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';

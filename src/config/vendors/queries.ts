@@ -1,4 +1,5 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
+import type { ConfiguredMetric } from '../../model/metric-spec.ts';
 import { findPlaceholders } from '../../model/placeholders.ts';
 import { batchProviderQueries, type ProviderKind, type ProviderQuery } from '../../model/provider-kind.ts';
 import type { ProviderSpec } from '../../model/providers-spec.ts';
@@ -9,7 +10,7 @@ import {
   findUnclosedQueryPlaceholders,
   TARGET_GROUP_PLACEHOLDER,
 } from '../../model/query-language.ts';
-import { type ConfiguredMetric, PLACEHOLDERS } from '../../model/spec.ts';
+import { PLACEHOLDERS } from '../../model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
 import type { ReportWarning, RuleWarning } from '../text/reporter.ts';

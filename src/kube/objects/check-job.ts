@@ -1,6 +1,6 @@
 import type { JobCheck } from '../../model/checks.ts';
 import { getStateOwner } from '../../model/group.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { computeShortHash, truncateNameWithHash } from './fencing-tokens.ts';

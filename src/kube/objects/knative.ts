@@ -1,4 +1,4 @@
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { findStatusCondition } from './conditions.ts';

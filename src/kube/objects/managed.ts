@@ -1,4 +1,4 @@
-import type { CopiedResource, Target } from '../../model/plan.ts';
+import type { CopiedResource, Target } from '../../model/target.ts';
 import type { Json } from '../../util/units.ts';
 import { type FencingGuard, getFencingTokenField, readFencingToken } from './fencing-tokens.ts';
 import { getCachedObject, type KubeObject, type ObjectCache, type ObjectRef, type WriteRequest } from './objects.ts';

@@ -1,4 +1,5 @@
-import type { ContainerImage, Target } from '../../model/plan.ts';
+import type { ContainerImage } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asBuiltInKind, type Container } from './built-in.ts';
 import { isSameImage } from './image-name.ts';
 import type { KubeObject } from './objects.ts';

@@ -1,4 +1,4 @@
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { createObjectRef, DEPLOYMENT, type ObjectRef, SERVICE } from './objects.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
 import { HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';

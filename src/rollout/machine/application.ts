@@ -1,4 +1,5 @@
-import type { ApplicationAdvance, Rollout } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { ApplicationAdvance } from '../../model/rollout-events.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { enterStageByName } from './stage.ts';

@@ -1,11 +1,12 @@
 import { listRequestSeries } from '../../analysis/counting/new-series.ts';
 import { sumCounterIncreases } from '../../analysis/service/stable-failures.ts';
 import { withoutProbesInHistory } from '../../analysis/service/user-history.ts';
-import type { Plan, Target } from '../../model/plan.ts';
+import type { MetricSpec } from '../../model/metric-spec.ts';
+import type { Plan } from '../../model/plan.ts';
 import type { Rollout, StepRecord } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
+import type { Target } from '../../model/target.ts';
 import { formatNumber, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 

@@ -2,7 +2,8 @@
 // this state needs: writes, polls, metric queries, saves and timers.
 
 import type { Reason } from '../../model/reason.ts';
-import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { RolloutEvent } from '../../model/rollout-events.ts';
 import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../../model/serving.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';

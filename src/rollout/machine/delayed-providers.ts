@@ -13,9 +13,9 @@ import {
   getTimeBucketStart,
   type TimeBuckets,
 } from '../../model/buckets.ts';
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample, Series } from '../../model/sample.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatDuration, formatTime } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';

@@ -1,4 +1,5 @@
-import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { RolloutEvent } from '../../model/rollout-events.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 
 const findCanaryFailureReason = ({ stage, observation }: Rollout): string | null =>

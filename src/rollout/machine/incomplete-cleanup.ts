@@ -1,8 +1,8 @@
 // Describes the objects that the user must restore by hand after a cleanup stage has failed.
 import { formatObjectRef } from '../../kube/objects/objects.ts';
-import type { ExistingCanary, PinnedAutoscaler, Target } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout } from '../../model/rollout.ts';
+import type { ExistingCanary, PinnedAutoscaler, Target } from '../../model/target.ts';
 
 /**
  * Builds the warning for a cleanup stage that failed. It includes the original values for a manual restore, because the

@@ -4,6 +4,7 @@ import { computeMetricWeights } from '../../analysis/service/calibration.ts';
 import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
+import { hasRelativeThreshold, type MetricSpec } from '../../model/metric-spec.ts';
 import type {
   Calibration,
   Plan,
@@ -11,18 +12,12 @@ import type {
   PlannedCheck,
   PlannedStep,
   RunInfo,
-  Target,
   Timings,
 } from '../../model/plan.ts';
 import { toReplicaSteps } from '../../model/pod-share.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../model/serving.ts';
-import {
-  type AnalysisSpec,
-  hasRelativeThreshold,
-  type MetricSpec,
-  type Spec,
-  type StepSpec,
-} from '../../model/spec.ts';
+import type { AnalysisSpec, Spec, StepSpec } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import type { RouterCapabilities } from '../../model/traffic.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';

@@ -31,9 +31,9 @@ import {
   explainBreachCausedByOldVersion,
 } from '../../analysis/thresholds/threshold.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
+import type { MeasuredSpec, MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
-import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatCount } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';

@@ -2,9 +2,9 @@
 
 import { isBaselineStep, usesStableBaseline } from '../../analysis/comparison/baseline.ts';
 import { getMinRateWindowMs } from '../../analysis/thresholds/query-windows.ts';
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { SampleRequest } from '../../model/sample.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import {

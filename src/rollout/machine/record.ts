@@ -2,15 +2,8 @@
 
 import type { SmokeOutcome } from '../../model/checks.ts';
 import { doesCanaryServeUsers } from '../../model/cohort.ts';
-import {
-  type Effect,
-  type Observation,
-  RETRY_NEVER,
-  type Rollout,
-  type RolloutEvent,
-  type Stage,
-  type WriteOutcome,
-} from '../../model/rollout.ts';
+import { type Effect, type Observation, RETRY_NEVER, type Rollout, type Stage } from '../../model/rollout.ts';
+import type { RolloutEvent, WriteOutcome } from '../../model/rollout-events.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';

@@ -6,9 +6,9 @@ import {
   type ScrapeRequirement,
 } from '../../analysis/thresholds/query-windows.ts';
 import { getFirstFullTimeBucketEnd } from '../../model/buckets.ts';
+import type { MeasuredSpec, MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
-import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';

@@ -2,9 +2,11 @@
 // pods for the whole load. The `minReplicas` of stable's HorizontalPodAutoscaler is therefore raised to that size, and
 // the canary is scaled to it before it gets all traffic.
 import { formatObjectRef } from '../../kube/objects/objects.ts';
-import type { PinnedAutoscaler, Plan, Target } from '../../model/plan.ts';
-import type { Rollout, WriteOutcome } from '../../model/rollout.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { WriteOutcome } from '../../model/rollout-events.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
+import type { PinnedAutoscaler, Target } from '../../model/target.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 

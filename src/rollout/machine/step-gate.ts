@@ -1,10 +1,10 @@
 import { getLastRecheckEnd } from '../../analysis/recheck/doubt.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import { LOGS_METRIC_NAME } from '../../model/logs.ts';
+import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
-import type { MetricSpec } from '../../model/spec.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';

@@ -1,4 +1,5 @@
-import type { Rollout, WriteIntent, WriteOutcome } from '../../model/rollout.ts';
+import type { Rollout, WriteIntent } from '../../model/rollout.ts';
+import type { WriteOutcome } from '../../model/rollout-events.ts';
 import { findApplicationStep } from '../machine/phases/application.ts';
 import type { ReconcileContext } from './context.ts';
 

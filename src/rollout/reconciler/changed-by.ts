@@ -6,7 +6,7 @@ import {
   toManagedFieldPath,
 } from '../../kube/objects/field-managers.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 
 const findNewestWriter = (writers: readonly FieldWriter[]): FieldWriter | null => {

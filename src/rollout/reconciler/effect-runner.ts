@@ -1,6 +1,7 @@
 // Runs the effects and the background watches of one Deployment's rollout, and logs its progress.
 
-import type { Effect, Rollout, RolloutEvent } from '../../model/rollout.ts';
+import type { Effect, Rollout } from '../../model/rollout.ts';
+import type { RolloutEvent } from '../../model/rollout-events.ts';
 import { isTerminalPhase } from '../machine/stage.ts';
 import type { ReconcileContext } from './context.ts';
 import { createLoadGenerator } from './load.ts';

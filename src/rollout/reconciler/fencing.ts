@@ -24,7 +24,7 @@ import {
   SERVICE,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 

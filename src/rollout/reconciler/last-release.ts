@@ -13,9 +13,9 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { pickWorkflowRunAttemptFields } from '../../model/run-order.ts';
+import type { Target } from '../../model/target.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';

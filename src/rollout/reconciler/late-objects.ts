@@ -13,8 +13,8 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../../kube/objects/preview-objects.ts';
-import type { Target } from '../../model/plan.ts';
 import type { Rollout, WriteIntent } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import type { ReconcileContext } from './context.ts';
 import { buildTakeOwnershipPatch, listCanaryServiceRefs } from './fencing.ts';
 import { listRouterCreatedRefs } from './router-objects.ts';

@@ -12,9 +12,10 @@ import {
   type ReadRef,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
-import type { Plan, Target } from '../../model/plan.ts';
+import type { Plan } from '../../model/plan.ts';
 import { findStartFailureReason, mayPodBeRunning, type PodHealth, readPodHealth } from '../../model/pod-health.ts';
 import type { Effect, Observation, Rollout, VersionStatus } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import type { Traffic } from '../../model/traffic.ts';
 import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';

@@ -1,5 +1,6 @@
 import type { JournalEntry } from '../../model/journal.ts';
-import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { RolloutEvent } from '../../model/rollout-events.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';

@@ -6,8 +6,8 @@ import { findStatusCondition, isReadyConditionTrue } from '../../kube/objects/co
 import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../kube/objects/objects.ts';
 import { listContainerStatuses } from '../../kube/objects/pods.ts';
 import type { LogCursors, LogsReading, PodLogCounts, VersionLogCounts } from '../../model/logs.ts';
-import type { Target } from '../../model/plan.ts';
 import type { Rollout } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import { asString } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result, type VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';

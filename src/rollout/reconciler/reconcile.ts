@@ -1,6 +1,7 @@
 import type { RolloutCommand } from '../../model/command.ts';
 import { listMembers } from '../../model/group.ts';
-import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { RolloutEvent } from '../../model/rollout-events.ts';
 import { createMailbox } from '../../util/mailbox.ts';
 import type { MemberEvent } from '../machine/group/decide.ts';
 import { applyMemberEvent } from '../machine/group/decide.ts';

@@ -16,7 +16,7 @@ import {
   type ObjectRef,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { asRecord, isRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';

@@ -2,7 +2,8 @@
 
 import type { ObjectCache } from '../../kube/objects/objects.ts';
 import { isJobCheck } from '../../model/checks.ts';
-import type { Effect, Rollout, RolloutEvent, WriteOutcome } from '../../model/rollout.ts';
+import type { Effect, Rollout } from '../../model/rollout.ts';
+import type { RolloutEvent, WriteOutcome } from '../../model/rollout-events.ts';
 import type { Sample, SampleRequest } from '../../model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { shouldReadDrainCounters } from '../machine/drain-counters.ts';

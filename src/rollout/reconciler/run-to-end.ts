@@ -3,7 +3,8 @@
 import type { RequestedCheck } from '../../model/checks.ts';
 import { listMembers } from '../../model/group.ts';
 import type { RunOutcome } from '../../model/outcome.ts';
-import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { RolloutEvent } from '../../model/rollout-events.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { LockHolder, StateStore } from '../../ports/state-store.ts';

@@ -1,6 +1,6 @@
 // Notices at once when the canary loses ready pods, without waiting for the next poll.
 import { createListRef, type KubeObject, type ObjectCache, toCacheKey } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { Ms } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 

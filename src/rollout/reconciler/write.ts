@@ -11,9 +11,10 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../../kube/objects/preview-objects.ts';
-import type { Target } from '../../model/plan.ts';
 import type { ReasonCode } from '../../model/reason.ts';
-import type { Rollout, WriteIntent, WriteOutcome } from '../../model/rollout.ts';
+import type { Rollout, WriteIntent } from '../../model/rollout.ts';
+import type { WriteOutcome } from '../../model/rollout-events.ts';
+import type { Target } from '../../model/target.ts';
 import type { Traffic } from '../../model/traffic.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';

@@ -1,8 +1,8 @@
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { findStatusCondition, isConditionTrue } from '../../kube/objects/conditions.ts';
 import { getCachedObject, type KubeObject, type ObjectCache, type WriteRequest } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
 import type { WatchdogSpec } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import type { Watchdog, WatchdogHealth, WatchdogOrders } from '../../ports/watchdog.ts';
 import { asCount, asString } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';

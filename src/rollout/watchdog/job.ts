@@ -13,8 +13,9 @@ import {
 } from '../../kube/objects/objects.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import { getStateOwner } from '../../model/group.ts';
-import type { Plan, Target } from '../../model/plan.ts';
+import type { Plan } from '../../model/plan.ts';
 import type { WatchdogSpec } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import type { WatchdogOrders } from '../../ports/watchdog.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import { READINESS_PROBE_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';

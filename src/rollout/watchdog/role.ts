@@ -10,7 +10,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import { getStateOwner } from '../../model/group.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { Watchdog } from '../../ports/watchdog.ts';
 import { buildWatchdogName } from './job.ts';
 

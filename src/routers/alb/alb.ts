@@ -9,7 +9,7 @@ import {
   SERVICE,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isRouteAnnotatedByThisRollout } from '../base/findings.ts';

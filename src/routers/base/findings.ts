@@ -4,7 +4,7 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import { ANNOTATION_PREFIX, createRolloutFencingTokens } from '../../kube/objects/fencing-tokens.ts';
 import { formatObjectRef, type KubeObject, type ObjectRef } from '../../kube/objects/objects.ts';
 import { describeRoutingHeaderOrCookie } from '../../model/cohort-text.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 

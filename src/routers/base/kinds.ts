@@ -7,7 +7,7 @@ import {
   type Permission,
 } from '../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { SupportedRouteKind, UnsplittableKind } from '../../ports/traffic-router.ts';
 
 /** A kind that cannot split traffic, with a function that detects whether one of its objects routes to a Service. */

@@ -9,7 +9,7 @@ import {
   type KubeObject,
   type ObjectCache,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
 import { getVirtualServiceSpec } from './virtual-service.ts';
 

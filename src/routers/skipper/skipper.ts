@@ -1,4 +1,4 @@
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { buildPreviewUnsupportedFinding } from '../base/findings.ts';
 import type { FindPublicAddress } from '../base/preview/adapter.ts';

@@ -1,7 +1,7 @@
 // Detects tools that change stable's image on their own: Keel and OpenShift's image triggers.
 
 import { formatObjectRef, getCachedObject } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
 import { getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';

@@ -17,7 +17,7 @@ import {
   listGitOpsOwnersOfRoutes,
   type ManagingTool,
 } from '../../kube/objects/owner.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import { isStableUpdatedInPlace } from '../../rollout/machine/phases/in-place.ts';
 import { formatDuration } from '../../util/format.ts';

@@ -3,8 +3,8 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
 import type { CopiedKind } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import {
   buildCanaryPeerNetworkPolicyRef,
   buildPolicyCopyRef,

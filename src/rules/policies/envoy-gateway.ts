@@ -1,7 +1,7 @@
 // Detects Envoy Gateway load balancing that ignores a route's weights.
 
 import { getApiGroup, getCachedObject, type KubeObject, type ObjectRef } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asArray, asRecord, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { asRecordArray, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';

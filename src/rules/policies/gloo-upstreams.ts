@@ -8,7 +8,7 @@ import {
   type ListRef,
   type ObjectCache,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import { asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { getServiceRef } from '../../workloads/deployment/canary/version-objects.ts';

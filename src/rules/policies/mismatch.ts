@@ -12,8 +12,8 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
-import type { Target } from '../../model/plan.ts';
 import { COPIED_KINDS } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import {
   areSamePolicyExceptSelector,

@@ -12,8 +12,9 @@ import {
   type ObjectCache,
   SERVICE,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
-import type { ConfiguredMetric, CopiedKind } from '../../model/spec.ts';
+import type { ConfiguredMetric } from '../../model/metric-spec.ts';
+import type { CopiedKind } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
 import { findVersionsCoveredByPolicy } from '../../workloads/deployment/canary/copied-policies.ts';

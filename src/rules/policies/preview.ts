@@ -12,7 +12,7 @@ import {
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
 import { buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { RuleContext } from '../../ports/rule.ts';
 import { asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { toPreviewPodPolicyRef } from '../../workloads/deployment/canary/copies.ts';

@@ -6,7 +6,7 @@ import {
   isSameTraefikPort,
   listDifferingBalancerSettings,
 } from '../../kube/objects/traefik-balancers.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { type CheckContext, getListedObjects, type ReportFinding } from '../define-rule.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';

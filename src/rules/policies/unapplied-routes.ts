@@ -3,7 +3,7 @@
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { getCachedObject, type KubeObject, SERVICE } from '../../kube/objects/objects.ts';
 import { parseServiceHost } from '../../kube/objects/service-host.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { getServiceSelector, serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';

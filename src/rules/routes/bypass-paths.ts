@@ -12,7 +12,7 @@ import {
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import { AUTONEG_KEY_PREFIXES } from '../../kube/objects/tracking.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { RuleContext } from '../../ports/rule.ts';
 import { getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';

@@ -10,7 +10,7 @@ import {
   type KubeObject,
   type ListRef,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import type { CheckContext, ReportFinding } from '../define-rule.ts';
 

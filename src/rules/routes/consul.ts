@@ -1,6 +1,6 @@
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { formatObjectRef, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import {

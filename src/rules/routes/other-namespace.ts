@@ -7,7 +7,7 @@ import {
   type KubeObject,
   type ObjectRef,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import { type CheckContext, defineRule, findListedObjects, type ReportFinding } from '../define-rule.ts';
 

@@ -1,7 +1,7 @@
 import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { formatObjectRef, getCachedList, type ObjectCache, toCacheKey } from '../../kube/objects/objects.ts';
 import { listContainersAndSidecars, listObjectItems } from '../../kube/objects/pods.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { buildCanaryPodLabels } from '../../workloads/deployment/canary/copy.ts';
 import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { computePeakPodsAndResources, getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';

@@ -8,7 +8,7 @@ import {
   type ObjectCache,
   SERVICE,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import { serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
 import { parseDeployment } from '../../workloads/deployment/read/shape.ts';

@@ -1,7 +1,7 @@
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asString } from '../../util/shape.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';

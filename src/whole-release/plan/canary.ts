@@ -13,9 +13,9 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../model/application.ts';
-import type { Target } from '../../model/plan.ts';
 import { listTargetPortMoves } from '../../model/service-ports.ts';
 import type { ImageChange, Manifest, PlannedChart, Spec } from '../../model/spec.ts';
+import type { Target } from '../../model/target.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { ReadyPreflight } from '../../preflight/preflight.ts';
 import { asRecord } from '../../util/shape.ts';

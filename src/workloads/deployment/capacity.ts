@@ -2,7 +2,8 @@ import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { getCachedObject, type ObjectCache } from '../../kube/objects/objects.ts';
 import { getPodSpec } from '../../kube/objects/pods.ts';
 import type { PeakResources } from '../../model/outcome.ts';
-import type { Plan, Target } from '../../model/plan.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
 import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
 import {

@@ -14,7 +14,7 @@ import {
   SCALED_OBJECT,
 } from '../../kube/objects/objects.ts';
 import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../kube/objects/tracking.ts';
-import type { CopiedResource, PinnedAutoscaler, Target } from '../../model/plan.ts';
+import type { CopiedResource, PinnedAutoscaler, Target } from '../../model/target.ts';
 import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
 import { asRecord, asString } from '../../util/shape.ts';
 import type { Discovery } from './read/discovery.ts';

@@ -12,8 +12,9 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { getPodSpec, listContainerStatuses, listObjectItems } from '../../kube/objects/pods.ts';
-import type { ContainerImage, Target } from '../../model/plan.ts';
+import type { ContainerImage } from '../../model/plan.ts';
 import type { VersionStatus } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import { asString, toCanonicalJson } from '../../util/shape.ts';
 import type { VersionRole } from '../../util/units.ts';
 import {

@@ -12,8 +12,9 @@ import {
   type ObjectCache,
   type ObjectRef,
 } from '../../kube/objects/objects.ts';
-import type { ContainerImage, Target } from '../../model/plan.ts';
+import type { ContainerImage } from '../../model/plan.ts';
 import type { WorkloadStage } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import { assertNever, type Json, ok, problem } from '../../util/units.ts';
 import {

@@ -1,6 +1,6 @@
 // Builds regular expressions and label selectors for the pods of stable and of the canary.
 import { createListRef, type KubeObject, type ListRef, type ObjectCache, POD } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { VersionRole } from '../../util/units.ts';
 import { buildCanaryDeploymentSelector } from './canary/copy.ts';
 import { getPodLabelsByVersion } from './canary/coverage.ts';

@@ -1,7 +1,7 @@
 import { formatObjectRef, type ObjectCache, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
 import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
-import type { Target } from '../../model/plan.ts';
 import type { StageProgress, VersionStatus, WorkloadStage } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import { assertNever, type VersionRole } from '../../util/units.ts';
 import { createPendingStageProgress, PROGRESS_DONE } from '../requests.ts';
 import { getCopiedResourcesProgress } from './canary/copied-resources.ts';

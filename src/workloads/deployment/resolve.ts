@@ -6,7 +6,7 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.t
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import { containersRunImages } from '../../kube/objects/pair.ts';
 import type { Labels } from '../../kube/objects/selecting.ts';
-import type { UnroutedTarget } from '../../model/plan.ts';
+import type { UnroutedTarget } from '../../model/target.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';
 import {

@@ -21,8 +21,8 @@ import {
   type ReadRef,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import type { PinnedAutoscaler, Target } from '../../model/plan.ts';
 import type { StageProgress } from '../../model/rollout.ts';
+import type { PinnedAutoscaler, Target } from '../../model/target.ts';
 import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';

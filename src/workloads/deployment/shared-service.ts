@@ -8,7 +8,7 @@ import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import { createListRef, findControllerOwnerRef, getCachedList } from '../../kube/objects/objects.ts';
 import { getPodSpec, hasPodFinished, listObjectItems } from '../../kube/objects/pods.ts';
 import { asStringMap, serviceSelectsLabels } from '../../kube/objects/selecting.ts';
-import type { ServiceSubsets } from '../../model/plan.ts';
+import type { ServiceSubsets } from '../../model/target.ts';
 import { asRecord, asString } from '../../util/shape.ts';
 import { canDestinationRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
 import type { Discovery } from './read/discovery.ts';

@@ -1,7 +1,7 @@
 import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import { buildKnativeServiceRef } from '../../kube/objects/knative.ts';
 import { createObjectRef, type Permission, POD, type WriteRequest } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import type { Workload } from '../../ports/workload.ts';
 import { asRecord } from '../../util/shape.ts';
 import { asStringMap, omitKeys, toJson } from '../deployment/read/shape.ts';

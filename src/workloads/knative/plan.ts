@@ -14,8 +14,8 @@ import {
 } from '../../kube/objects/knative.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import { formatObjectRef, getCachedObject } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
 import type { WorkloadStage } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import type { Json } from '../../util/units.ts';
 import { ok, problem } from '../../util/units.ts';
 import { toJson } from '../deployment/read/shape.ts';

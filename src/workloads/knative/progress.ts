@@ -12,8 +12,8 @@ import {
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import { formatObjectRef, getCachedObject, toCacheKey } from '../../kube/objects/objects.ts';
 import type { StageProgress, VersionStatus } from '../../model/observation.ts';
-import type { Target } from '../../model/plan.ts';
 import type { WorkloadStage } from '../../model/rollout.ts';
+import type { Target } from '../../model/target.ts';
 import { asRecord, asString } from '../../util/shape.ts';
 import type { VersionRole } from '../../util/units.ts';
 import { describeWorstPodProblem } from '../deployment/read/pod-problem.ts';

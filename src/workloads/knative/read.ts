@@ -19,7 +19,7 @@ import {
   POD,
   type ReadRef,
 } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { Target } from '../../model/target.ts';
 import { asRecord } from '../../util/shape.ts';
 import type { VersionRole } from '../../util/units.ts';
 import { asRecordArray } from '../deployment/read/shape.ts';

@@ -17,7 +17,8 @@ import type { KubeObject, ObjectCache, ReadRef } from '../../kube/objects/object
 import { createListRef, createObjectRef, getCachedObject } from '../../kube/objects/objects.ts';
 import { containersRunImages } from '../../kube/objects/pair.ts';
 import { asStringMap } from '../../kube/objects/selecting.ts';
-import type { ContainerImage, UnroutedTarget } from '../../model/plan.ts';
+import type { ContainerImage } from '../../model/plan.ts';
+import type { UnroutedTarget } from '../../model/target.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { UnknownRecord } from '../../util/shape.ts';
 import { asRecord, asString } from '../../util/shape.ts';

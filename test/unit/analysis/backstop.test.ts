@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { estimateCostOfFullyBrokenCanary } from '../../../src/analysis/forecast/forecast.ts';
+import type { CountedSpec } from '../../../src/model/metric-spec.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import type { CountedSpec } from '../../../src/model/spec.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';

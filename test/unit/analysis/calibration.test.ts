@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { calibrateMetric, computeMetricWeights } from '../../../src/analysis/service/calibration.ts';
+import type { CountedSpec, LatencySpec, MetricSpec } from '../../../src/model/metric-spec.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
 import type { BucketSeries, Sample } from '../../../src/model/sample.ts';
-import type { CountedSpec, LatencySpec, MetricSpec } from '../../../src/model/spec.ts';
 import {
   type GeneratedHistoryOptions,
   generateCounterHistory,

@@ -3,8 +3,8 @@ import type { BacktestPlan, MetricHistory } from '../../../src/analysis/forecast
 import { runBacktest } from '../../../src/analysis/forecast/backtest.ts';
 import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
 import type { Backtest } from '../../../src/model/forecast.ts';
+import type { CountedSpec } from '../../../src/model/metric-spec.ts';
 import type { Calibration } from '../../../src/model/plan.ts';
-import type { CountedSpec } from '../../../src/model/spec.ts';
 import {
   buildTestCalibration,
   CALIBRATED_ANALYSIS,

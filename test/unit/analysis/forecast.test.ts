@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { buildPlanForecast } from '../../../src/analysis/forecast/forecast.ts';
 import type { Forecast, MetricPowerAnalysis } from '../../../src/model/forecast.ts';
+import type { LatencySpec, MetricSpec } from '../../../src/model/metric-spec.ts';
 import type { Calibration, Plan } from '../../../src/model/plan.ts';
 import type { Sample } from '../../../src/model/sample.ts';
-import type { LatencySpec, MetricSpec } from '../../../src/model/spec.ts';
 import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
 import {
   buildTestCalibration,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { shortenQueryRanges } from '../../../src/analysis/thresholds/query-range.ts';
+import type { MeasuredSpec } from '../../../src/model/metric-spec.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import type { Sample } from '../../../src/model/sample.ts';
-import type { MeasuredSpec } from '../../../src/model/spec.ts';
 import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
 import {

@@ -1,7 +1,7 @@
 // These tests use fixed seeds of test/bench/judgement/app/sticky.ts, the benchmark that measures the rates.
 import { describe, expect, test } from 'vitest';
 import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
-import type { CountedSpec } from '../../../src/model/spec.ts';
+import type { CountedSpec } from '../../../src/model/metric-spec.ts';
 import { runAnalysedRelease } from '../../bench/judgement/app/release.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../sandbox/app/incidents.ts';
 import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';

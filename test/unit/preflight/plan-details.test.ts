@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { MetricSpec } from '../../../src/model/metric-spec.ts';
 import type { BoundQuery, Sample } from '../../../src/model/sample.ts';
-import type { MetricSpec } from '../../../src/model/spec.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { buildPlanDetails, type PlanDetailsInput } from '../../../src/preflight/plan-details.ts';
 import type { PreflightResult } from '../../../src/preflight/preflight.ts';

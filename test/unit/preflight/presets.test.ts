@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/findings/finding.ts';
 import { createObjectRef } from '../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../src/model/plan.ts';
-import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/model/spec.ts';
+import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/model/metric-spec.ts';
+import type { Target } from '../../../src/model/target.ts';
 import type { Preset } from '../../../src/ports/preset.ts';
 import { explainWhyPresetMixesVersions, type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
 import { PRESETS } from '../../../src/providers/presets/index.ts';

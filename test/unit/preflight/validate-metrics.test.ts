@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/findings/finding.ts';
+import type { MetricSpec } from '../../../src/model/metric-spec.ts';
 import type { BoundQuery, BucketSeries, Sample } from '../../../src/model/sample.ts';
-import type { MetricSpec, Spec } from '../../../src/model/spec.ts';
+import type { Spec } from '../../../src/model/spec.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { CALIBRATION_HISTORY_MS } from '../../../src/preflight/calibrate-metrics.ts';
 import { validateMetrics } from '../../../src/preflight/validate-metrics.ts';

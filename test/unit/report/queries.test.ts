@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Target } from '../../../src/model/plan.ts';
-import type { MetricSpec } from '../../../src/model/spec.ts';
+import type { MetricSpec } from '../../../src/model/metric-spec.ts';
+import type { Target } from '../../../src/model/target.ts';
 import { hasSyntaxError, parseSyntaxTree } from '../../../src/promql/tree.ts';
 import { buildPastableQueries } from '../../../src/report/queries.ts';
 import { buildTestPlan } from '../../fakes/rollout.ts';

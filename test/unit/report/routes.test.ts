@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { MetricSpec } from '../../../src/model/metric-spec.ts';
 import {
   FAILED_KEY,
   LATENCY_SUM_KEY,
@@ -6,7 +7,6 @@ import {
   type RouteCounts,
   toRouteCountKey,
 } from '../../../src/model/readings.ts';
-import type { MetricSpec } from '../../../src/model/spec.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { describeAffectedRoutes } from '../../../src/report/responses.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';

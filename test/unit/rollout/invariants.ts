@@ -1,4 +1,5 @@
-import type { Effect, Rollout, RolloutEvent } from '../../../src/model/rollout.ts';
+import type { Effect, Rollout } from '../../../src/model/rollout.ts';
+import type { RolloutEvent } from '../../../src/model/rollout-events.ts';
 import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
 import { getCurrentPlannedStep } from '../../../src/rollout/machine/phases/progressing.ts';
 import { recordRolloutEvent } from '../../../src/rollout/machine/record.ts';

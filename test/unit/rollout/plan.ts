@@ -1,6 +1,6 @@
 import { HORIZONTAL_POD_AUTOSCALER } from '../../../src/kube/objects/objects.ts';
+import type { CountedSpec, MeasuredSpec } from '../../../src/model/metric-spec.ts';
 import type { Plan, PlannedAnalysis } from '../../../src/model/plan.ts';
-import type { CountedSpec, MeasuredSpec } from '../../../src/model/spec.ts';
 import type { RouterCapabilities } from '../../../src/model/traffic.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 

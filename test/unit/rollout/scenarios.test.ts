@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Plan, Target } from '../../../src/model/plan.ts';
+import type { Plan } from '../../../src/model/plan.ts';
+import type { Target } from '../../../src/model/target.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 import {
   AUTOSCALED_TARGET,

@@ -1,5 +1,6 @@
 import type { Plan } from '../../../src/model/plan.ts';
-import type { Effect, Rollout, RolloutEvent, WriteIntent } from '../../../src/model/rollout.ts';
+import type { Effect, Rollout, WriteIntent } from '../../../src/model/rollout.ts';
+import type { RolloutEvent } from '../../../src/model/rollout-events.ts';
 import { buildEventLogEntries } from '../../../src/rollout/machine/describe.ts';
 import { formatDuration, formatWeight } from '../../../src/util/format.ts';
 import { runSimulatedRollout, type WalkOptions, type WalkTraceEntry } from './walk.ts';

@@ -7,9 +7,9 @@ import {
   getMetricCalibration,
   type MetricInput,
 } from '../../../src/analysis/comparison/verdict.ts';
+import type { LatencySpec } from '../../../src/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/model/rollout.ts';
-import type { LatencySpec } from '../../../src/model/spec.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
 
 /** The failures and requests of both versions in one poll. */

@@ -1,6 +1,7 @@
 import type { CommandName, RolloutCommand } from '../../../src/model/command.ts';
 import type { Plan } from '../../../src/model/plan.ts';
-import type { Effect, Phase, Rollout, RolloutEvent, WriteOutcome } from '../../../src/model/rollout.ts';
+import type { Effect, Phase, Rollout } from '../../../src/model/rollout.ts';
+import type { RolloutEvent, WriteOutcome } from '../../../src/model/rollout-events.ts';
 import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
 import { isTerminalPhase } from '../../../src/rollout/machine/stage.ts';

@@ -1,5 +1,6 @@
 import type { Plan } from '../../../src/model/plan.ts';
-import type { Effect, Observation, VersionStatus, WriteIntent, WriteOutcome } from '../../../src/model/rollout.ts';
+import type { Effect, Observation, VersionStatus, WriteIntent } from '../../../src/model/rollout.ts';
+import type { WriteOutcome } from '../../../src/model/rollout-events.ts';
 import { isStableUpdatedInPlace } from '../../../src/rollout/machine/phases/in-place.ts';
 import type { BasisPoints, Ms, VersionRole } from '../../../src/util/units.ts';
 import { hasCanaryBecomeStable, routeToLatestRevision } from './succession.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
-import { apisixRouter } from '../../../src/routers/apisix.ts';
+import { apisixRouter } from '../../../src/routers/apisix/apisix.ts';
 import { asArray, asRecord } from '../../../src/util/shape.ts';
 import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
-import { apisixRouter } from '../../../src/routers/apisix.ts';
+import { apisixRouter } from '../../../src/routers/apisix/apisix.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';

@@ -1,6 +1,6 @@
 import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../src/model/plan.ts';
+import type { Target } from '../../../src/model/target.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import { createObjectRef, type ObjectRef } from '../../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
-import { apisixRouter } from '../../../src/routers/apisix.ts';
+import { apisixRouter } from '../../../src/routers/apisix/apisix.ts';
 import { contourRouter } from '../../../src/routers/contour.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
 import { istioRouter } from '../../../src/routers/istio/istio.ts';

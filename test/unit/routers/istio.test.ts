@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import type { CopiedResource, Target } from '../../../src/model/plan.ts';
+import type { CopiedResource, Target } from '../../../src/model/target.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';

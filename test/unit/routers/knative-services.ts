@@ -1,6 +1,6 @@
 import { KNATIVE_REVISION_KIND } from '../../../src/kube/objects/knative.ts';
 import { createObjectRef, type KubeObject, type ObjectRef } from '../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../src/model/plan.ts';
+import type { Target } from '../../../src/model/target.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { buildRouterTarget } from './routes.ts';
 

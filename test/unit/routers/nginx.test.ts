@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../src/model/plan.ts';
+import type { Target } from '../../../src/model/target.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../conformance/router-fixture.ts';

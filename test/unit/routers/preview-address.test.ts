@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { albRouter } from '../../../src/routers/alb/alb.ts';
-import { apisixRouter } from '../../../src/routers/apisix.ts';
+import { apisixRouter } from '../../../src/routers/apisix/apisix.ts';
 import { contourRouter } from '../../../src/routers/contour.ts';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import { f5Router } from '../../../src/routers/f5/f5.ts';

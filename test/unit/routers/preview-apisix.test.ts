@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { apisixRouter } from '../../../src/routers/apisix.ts';
+import { apisixRouter } from '../../../src/routers/apisix/apisix.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
 import {
   buildCheckoutRef,

@@ -1,5 +1,5 @@
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../src/model/plan.ts';
+import type { Target } from '../../../src/model/target.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { type ClusterSnapshot, createClusterSnapshot, type SnapshotEntry } from '../../conformance/world.ts';
 

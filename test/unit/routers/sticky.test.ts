@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../src/model/plan.ts';
 import { buildStickyCookie } from '../../../src/model/sticky.ts';
+import type { Target } from '../../../src/model/target.ts';
 import { buildTrafficSplitFromWeight, type Traffic } from '../../../src/model/traffic.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';

@@ -1,7 +1,8 @@
 import type { KubeObject, Metadata } from '../../../src/kube/objects/objects.ts';
 import { createObjectRef, DEPLOYMENT, type ObjectCache, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import type { Plan, Target } from '../../../src/model/plan.ts';
+import type { Plan } from '../../../src/model/plan.ts';
 import type { Spec } from '../../../src/model/spec.ts';
+import type { Target } from '../../../src/model/target.ts';
 import type { RuleContext } from '../../../src/ports/rule.ts';
 import type { Json } from '../../../src/util/units.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';

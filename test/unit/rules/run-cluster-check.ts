@@ -7,8 +7,9 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../../../src/kube/objects/objects.ts';
-import type { Plan, Target } from '../../../src/model/plan.ts';
+import type { Plan } from '../../../src/model/plan.ts';
 import type { Spec } from '../../../src/model/spec.ts';
+import type { Target } from '../../../src/model/target.ts';
 import type { ClusterCheck } from '../../../src/ports/rule.ts';
 import { selectServedRouteKinds } from '../../../src/preflight/path-kinds.ts';
 import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';

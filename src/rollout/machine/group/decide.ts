@@ -1,6 +1,7 @@
 // The state machine of a group, composed from that of one rollout. It is just as pure.
 
-import type { Rollout, RolloutEvent } from '../../../model/rollout.ts';
+import type { Rollout } from '../../../model/rollout.ts';
+import type { RolloutEvent } from '../../../model/rollout-events.ts';
 import type { Ms } from '../../../util/units.ts';
 import { findCommandRejection, isCommandRecorded } from '../commands.ts';
 import { applyRolloutEvent, handleRolloutEvent, makeNextStateTransition, withWaitsAndEffects } from '../decide.ts';

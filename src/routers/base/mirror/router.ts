@@ -8,7 +8,7 @@ import {
   type ObjectRef,
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, ok } from '../../../util/units.ts';

@@ -14,7 +14,7 @@ import {
   type ObjectRef,
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { Cohort } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { ok } from '../../../util/units.ts';

@@ -9,7 +9,7 @@ import {
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '../../../model/cohort.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { buildPreviewUnsupportedFinding, isRouteAnnotatedByThisRollout } from '../findings.ts';

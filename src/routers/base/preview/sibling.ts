@@ -28,7 +28,7 @@ import {
 } from '../../../kube/objects/objects.ts';
 import { buildAnnotationsForCanaryObject } from '../../../kube/objects/tracking.ts';
 import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '../../../model/cohort.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { Cohort, Verification } from '../../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';

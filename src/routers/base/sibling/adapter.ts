@@ -2,7 +2,7 @@ import type { Finding } from '../../../findings/finding.ts';
 import type { ManagedObjectContent } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../../kube/objects/service-host.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { SupportedRouteKind } from '../../../ports/traffic-router.ts';
 import type { BasisPoints, Json, Result } from '../../../util/units.ts';
 

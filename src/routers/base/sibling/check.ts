@@ -2,7 +2,7 @@
 // and during the rollout.
 import type { Finding } from '../../../findings/finding.ts';
 import { formatObjectRef, type ObjectCache } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { Json } from '../../../util/units.ts';
 import {
   buildNoStableBackendFinding,

@@ -34,7 +34,7 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
 import { buildFencingTokenTest } from '../patches.ts';

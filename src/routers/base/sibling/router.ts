@@ -14,7 +14,7 @@ import {
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import { specMentionsService } from '../../../kube/objects/service-host.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import { buildTrafficSplitFromWeight, type RouterCapabilities, type Traffic } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { formatWeight } from '../../../util/format.ts';

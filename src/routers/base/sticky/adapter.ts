@@ -1,8 +1,8 @@
 import type { Finding } from '../../../findings/finding.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
 import type { StickyCookie } from '../../../model/sticky.ts';
+import type { Target } from '../../../model/target.ts';
 import type { Json } from '../../../util/units.ts';
 import { createRouteFinding } from '../findings.ts';
 

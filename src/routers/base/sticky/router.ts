@@ -1,7 +1,7 @@
 import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import { formatObjectRef, type ObjectCache, toCacheKey, type WriteRequest } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { Traffic } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { asRecord } from '../../../util/shape.ts';

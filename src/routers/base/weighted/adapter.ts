@@ -1,7 +1,7 @@
 import type { Finding } from '../../../findings/finding.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { Verification } from '../../../model/traffic.ts';
 import type { SupportedRouteKind } from '../../../ports/traffic-router.ts';
 import type { UnknownRecord } from '../../../util/shape.ts';

@@ -1,7 +1,7 @@
 // Checks that routes can be split by weight, before the first write and during the rollout.
 import { createFinding, type Finding } from '../../../findings/finding.ts';
 import { formatObjectRef, type ObjectCache } from '../../../kube/objects/objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import { formatNameList } from '../../../util/name-suggestions.ts';
 import type { Json } from '../../../util/units.ts';
 import {

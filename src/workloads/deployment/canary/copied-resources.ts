@@ -11,8 +11,8 @@ import {
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import { keepScrapeAnnotations, withoutTrackingMetadata } from '../../../kube/objects/tracking.ts';
-import type { CopiedResource, Target } from '../../../model/plan.ts';
 import type { StageProgress } from '../../../model/rollout.ts';
+import type { CopiedResource, Target } from '../../../model/target.ts';
 import { asRecord } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
 import {

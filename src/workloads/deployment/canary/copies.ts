@@ -12,8 +12,8 @@ import {
   toCacheKey,
 } from '../../../kube/objects/objects.ts';
 import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../kube/objects/tracking.ts';
-import type { CopiedResource, UnroutedTarget } from '../../../model/plan.ts';
 import type { CopiedKind } from '../../../model/spec.ts';
+import type { CopiedResource, UnroutedTarget } from '../../../model/target.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../util/shape.ts';
 import { withPreviewPodNamesInPlaceOfCanary } from '../preview/pod.ts';

@@ -17,8 +17,8 @@ import {
   buildLabelsForCanaryObject,
   withoutTrackingMetadata,
 } from '../../../kube/objects/tracking.ts';
-import type { Target } from '../../../model/plan.ts';
 import { listCanaryServicePorts } from '../../../model/service-ports.ts';
+import type { Target } from '../../../model/target.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { buildCanaryLabelSelector } from '../read/labels.ts';

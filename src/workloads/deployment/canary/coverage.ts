@@ -1,6 +1,6 @@
 import type { ObjectCache } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import { withReleasedTemplate } from '../read/template.ts';
 import { buildCanaryPodLabels } from './copy.ts';
 import { findVersionDeployment } from './version-objects.ts';

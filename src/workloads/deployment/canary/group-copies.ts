@@ -3,7 +3,7 @@
 import { truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectCache } from '../../../kube/objects/objects.ts';
 import { toCacheKey } from '../../../kube/objects/objects.ts';
-import type { CopiedResource, Target } from '../../../model/plan.ts';
+import type { CopiedResource, Target } from '../../../model/target.ts';
 import { asRecord } from '../../../util/shape.ts';
 import { toJson } from '../read/shape.ts';
 import { withReleasedTemplate } from '../read/template.ts';

@@ -14,8 +14,8 @@ import {
 } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import { buildLabelsForCanaryObject, keepScrapeAnnotations } from '../../../kube/objects/tracking.ts';
-import type { CopiedResource, Target } from '../../../model/plan.ts';
 import type { CopiedKind } from '../../../model/spec.ts';
+import type { CopiedResource, Target } from '../../../model/target.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { buildExistingCanarySelector } from '../pair/pair-plan.ts';

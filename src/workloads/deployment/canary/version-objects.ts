@@ -18,7 +18,7 @@ import {
   toCacheKey,
 } from '../../../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../../../kube/objects/preview-objects.ts';
-import type { Target } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import type { VersionRole } from '../../../util/units.ts';
 import { listDeploymentPods, listOwnedReplicaSets } from '../read/discovery.ts';
 import { MAX_CANARY_DEPLOYMENT_NAME_LENGTH } from '../read/labels.ts';

@@ -5,8 +5,9 @@ import { isSameImage } from '../../../kube/objects/image-name.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import { formatObjectRef, type ObjectCache, type ObjectRef } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import type { ContainerImage, ExistingCanary, Target } from '../../../model/plan.ts';
+import type { ContainerImage } from '../../../model/plan.ts';
 import type { StageProgress } from '../../../model/rollout.ts';
+import type { ExistingCanary, Target } from '../../../model/target.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import {
   buildJsonPatchWithLockTest,

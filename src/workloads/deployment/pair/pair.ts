@@ -12,7 +12,7 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/manage
 import { findControllerOwnerRef, type KubeObject } from '../../../kube/objects/objects.ts';
 import { containersRunImages } from '../../../kube/objects/pair.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import type { ExistingCanary } from '../../../model/plan.ts';
+import type { ExistingCanary } from '../../../model/target.ts';
 import { findClosestName, formatNameList } from '../../../util/name-suggestions.ts';
 import { asRecord } from '../../../util/shape.ts';
 import { type Discovery, isCreatedByThisRollout, isPodBeingDeleted, listDeploymentPods } from '../read/discovery.ts';

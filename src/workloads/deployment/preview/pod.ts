@@ -12,8 +12,8 @@ import {
 } from '../../../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../../../kube/objects/preview-objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import type { PreviewPod, Target } from '../../../model/plan.ts';
 import type { StageProgress } from '../../../model/rollout.ts';
+import type { PreviewPod, Target } from '../../../model/target.ts';
 import { ok, problem } from '../../../util/units.ts';
 import {
   buildNotLockedError,

@@ -3,7 +3,8 @@ import { withEnvValuesHashed } from '../../../kube/objects/env-digests.ts';
 import { normalizeImageName } from '../../../kube/objects/image-name.ts';
 import { containersRunImages } from '../../../kube/objects/pair.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
-import type { ContainerImage, Target } from '../../../model/plan.ts';
+import type { ContainerImage } from '../../../model/plan.ts';
+import type { Target } from '../../../model/target.ts';
 import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { asRecordArray, asStringMap, type Deployment, listPodSpecContainers, omitKeys } from './shape.ts';
 

@@ -3,10 +3,11 @@
 
 import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../../src/kube/objects/objects.ts';
 import { DEFAULT_WEIGHTS } from '../../../../src/model/default-weights.ts';
-import type { Plan, Target } from '../../../../src/model/plan.ts';
+import type { Plan } from '../../../../src/model/plan.ts';
 import type { VersionStatus } from '../../../../src/model/rollout.ts';
 import type { Spec } from '../../../../src/model/spec.ts';
 import { buildStickyCookie } from '../../../../src/model/sticky.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts';
 import type { Workload } from '../../../../src/ports/workload.ts';
 import { validateMetrics } from '../../../../src/preflight/validate-metrics.ts';

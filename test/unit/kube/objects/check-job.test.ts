@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { buildCheckJobCreateRequest, buildCheckJobRef } from '../../../../src/kube/objects/check-job.ts';
 import { getJobOutcome } from '../../../../src/kube/objects/job-outcome.ts';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../src/model/plan.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import type { Json } from '../../../../src/util/units.ts';
 
 const target = { namespace: 'shop', deployment: 'checkout', rolloutId: 'r1', annotations: {} } as Target;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/model/plan.ts';
-import type { MetricState, Rollout, RolloutEvent, StageName } from '../../../../src/model/rollout.ts';
+import type { MetricState, Rollout, StageName } from '../../../../src/model/rollout.ts';
+import type { RolloutEvent } from '../../../../src/model/rollout-events.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { describeDrainWait, isDrainConfirmed } from '../../../../src/rollout/machine/drain.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { MeasuredSpec } from '../../../../src/model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../../../src/model/rollout.ts';
 import type { Series } from '../../../../src/model/sample.ts';
-import type { MeasuredSpec } from '../../../../src/model/spec.ts';
 import {
   getMeasurementDueTime,
   getScrapeTimeQueryDueTime,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Target } from '../../../../src/model/plan.ts';
 import type { Effect, Observation, Rollout, VersionStatus } from '../../../../src/model/rollout.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import { describeMissingData } from '../../../../src/rollout/machine/first-scrape.ts';
 import { reopenSavedRollout } from '../../../../src/rollout/machine/reopen.ts';

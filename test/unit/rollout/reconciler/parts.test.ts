@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { hasErrors } from '../../../../src/findings/finding.ts';
-import type { LatencySpec } from '../../../../src/model/spec.ts';
+import type { LatencySpec } from '../../../../src/model/metric-spec.ts';
 import {
   checkMissingRoutes,
   chooseRoute,

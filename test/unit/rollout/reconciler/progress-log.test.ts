@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { JournalEntry } from '../../../../src/model/journal.ts';
-import type { RolloutEvent } from '../../../../src/model/rollout.ts';
+import type { RolloutEvent } from '../../../../src/model/rollout-events.ts';
 import { createStageState } from '../../../../src/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { createProgressLogger } from '../../../../src/rollout/reconciler/progress-log.ts';

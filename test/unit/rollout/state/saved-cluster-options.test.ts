@@ -5,7 +5,7 @@ import {
   SCALED_OBJECT,
   SERVICE,
 } from '../../../../src/kube/objects/objects.ts';
-import type { CopiedResource, PinnedAutoscaler, Target } from '../../../../src/model/plan.ts';
+import type { CopiedResource, PinnedAutoscaler, Target } from '../../../../src/model/target.ts';
 import { deserialiseRollout, serialiseRollout } from '../../../../src/rollout/state/saved-rollout.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Target } from '../../../../src/model/plan.ts';
 import { RETRY_NEVER, type Rollout } from '../../../../src/model/rollout.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import { applyRolloutEvent } from '../../../../src/rollout/machine/decide.ts';
 import {
   describeRolloutPosition,

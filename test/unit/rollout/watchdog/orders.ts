@@ -13,8 +13,9 @@ import {
   SERVICE,
   toCacheKey,
 } from '../../../../src/kube/objects/objects.ts';
-import type { Plan, Target } from '../../../../src/model/plan.ts';
+import type { Plan } from '../../../../src/model/plan.ts';
 import type { WatchdogSpec } from '../../../../src/model/spec.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import type { WatchdogOrders } from '../../../../src/ports/watchdog.ts';
 import { createJobWatchdog } from '../../../../src/rollout/watchdog/index.ts';
 import { buildGrpcRouteRef, buildHttpRouteRef } from '../../routers/routes.ts';

@@ -6,7 +6,7 @@ import {
   SERVICE,
   toCacheKey,
 } from '../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../src/model/plan.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import { gatewayPoliciesCheck } from '../../../../src/rules/policies/services.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import {

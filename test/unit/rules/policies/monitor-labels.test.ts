@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
 import { createListRef, toCacheKey } from '../../../../src/kube/objects/objects.ts';
-import type { MeasuredSpec } from '../../../../src/model/spec.ts';
+import type { MeasuredSpec } from '../../../../src/model/metric-spec.ts';
 import { monitorsCheck } from '../../../../src/rules/policies/monitors.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';

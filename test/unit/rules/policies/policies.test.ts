@@ -8,8 +8,8 @@ import {
   type ResourceKind,
   toCacheKey,
 } from '../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../src/model/plan.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../../src/model/spec.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import { parseCalicoSelector } from '../../../../src/rules/policies/calico-selector.ts';
 import { disruptionBudgetsCheck, networkPoliciesCheck } from '../../../../src/rules/policies/copied.ts';
 import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';

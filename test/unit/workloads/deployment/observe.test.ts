@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../src/model/plan.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import { mergeCaches } from '../../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { isListRef, type KubeObject, REPLICA_SET } from '../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../src/model/plan.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import type { VersionRole } from '../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import {

@@ -19,8 +19,8 @@ import {
   SERVICE,
   toCacheKey,
 } from '../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../src/model/plan.ts';
 import type { ImageChange } from '../../../../src/model/spec.ts';
+import type { Target } from '../../../../src/model/target.ts';
 import type { WorkloadRequest } from '../../../../src/ports/workload.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 

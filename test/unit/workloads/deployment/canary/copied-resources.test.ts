@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../../src/kube/objects/copied-kinds.ts';
 import { createRolloutFencingTokens } from '../../../../../src/kube/objects/fencing-tokens.ts';
 import { createObjectRef, type KubeObject, type WriteRequest } from '../../../../../src/kube/objects/objects.ts';
-import type { CopiedResource, Target } from '../../../../../src/model/plan.ts';
 import type { WorkloadStage } from '../../../../../src/model/rollout.ts';
+import type { CopiedResource, Target } from '../../../../../src/model/target.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import {
   buildCacheFromObjects,

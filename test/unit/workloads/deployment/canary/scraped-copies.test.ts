@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../../../src/kube/objects/copied-kinds.ts';
 import { createListRef, createObjectRef, type KubeObject, SERVICE } from '../../../../../src/kube/objects/objects.ts';
-import type { CopiedResource } from '../../../../../src/model/plan.ts';
+import type { CopiedResource } from '../../../../../src/model/target.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import { buildMatchLabelsSelector, buildTrackedPolicy, CHECKOUT_POD_SELECTOR } from '../policies.ts';
 import {

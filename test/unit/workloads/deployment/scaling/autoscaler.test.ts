@@ -6,7 +6,7 @@ import {
   SCALED_OBJECT,
   type WriteRequest,
 } from '../../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../../src/model/plan.ts';
+import type { Target } from '../../../../../src/model/target.ts';
 import { deploymentWorkload } from '../../../../../src/workloads/index.ts';
 import {
   buildCacheForTarget,

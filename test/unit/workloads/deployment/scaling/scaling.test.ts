@@ -5,7 +5,7 @@ import {
   type KubeObject,
   SCALED_OBJECT,
 } from '../../../../../src/kube/objects/objects.ts';
-import type { UnroutedTarget } from '../../../../../src/model/plan.ts';
+import type { UnroutedTarget } from '../../../../../src/model/target.ts';
 import {
   buildClusterIpService,
   buildHealthyDeployment,

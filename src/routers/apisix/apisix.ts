@@ -1,5 +1,4 @@
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { findStatusCondition, isConditionTrue } from '../kube/objects/conditions.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import {
   createObjectRef,
   formatObjectRef,
@@ -8,206 +7,36 @@ import {
   type ObjectRef,
   type ResourceKind,
   toCacheKey,
-} from '../kube/objects/objects.ts';
-import { buildLabelsForCanaryObject } from '../kube/objects/tracking.ts';
-import type { Target } from '../model/plan.ts';
-import type { Cohort, Verification } from '../model/traffic.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
-import { ok, problem } from '../util/units.ts';
-import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
-import { createRouteKind } from './base/kinds.ts';
-import { formatPublicAddress, type PreviewRouteAdapter, type ServiceNameField } from './base/preview/adapter.ts';
-import { withPreviewRoutes } from './base/preview/sibling.ts';
-import { formatControllerMessage } from './base/status.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
+} from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/target.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
+import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../../util/shape.ts';
+import { problem } from '../../util/units.ts';
+import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { createRouteKind } from '../base/kinds.ts';
+import { withPreviewRoutes } from '../base/preview/sibling.ts';
+import { formatControllerMessage } from '../base/status.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,
-  cloneJsonWithChanges,
   createBackendListWriters,
   parseBackendList,
   parseRouteRules,
-} from './base/weighted/entries.ts';
-import { createWeightedRouter, type WeightedRouterDefinition } from './base/weighted/router.ts';
-import { hasStableBackend, listBackendsByRole } from './base/weighted/rules.ts';
-
-interface ApisixBackend {
-  readonly serviceName?: string;
-  readonly servicePort?: number | string;
-  readonly subset?: string;
-  readonly resolveGranularity?: string;
-  readonly weight?: number;
-}
-
-interface ApisixUpstreamReference {
-  readonly name?: string;
-}
-
-interface ApisixHttpMatch {
-  readonly paths?: readonly string[];
-  readonly hosts?: readonly string[];
-  readonly methods?: readonly string[];
-  readonly exprs?: readonly unknown[];
-}
-
-interface ApisixHttpRule {
-  readonly name?: string;
-  readonly priority?: number;
-  readonly match?: ApisixHttpMatch;
-  /** The legacy field for a single backend, which has no weight. */
-  readonly backend?: ApisixBackend;
-  readonly backends?: readonly ApisixBackend[];
-  readonly upstreams?: readonly ApisixUpstreamReference[];
-  readonly plugins?: readonly { readonly name?: string; readonly enable?: boolean }[];
-}
-
-/**
- * The fields of an ApisixRoute that the router reads:
- * https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroute
- */
-interface ApisixRouteSpec {
-  readonly http?: readonly ApisixHttpRule[];
-  readonly stream?: readonly { readonly backend?: ApisixBackend }[];
-}
-
-interface ApisixUpstreamSettings {
-  readonly loadbalancer?: { readonly type?: string };
-}
-
-interface ApisixUpstreamSpec extends ApisixUpstreamSettings {
-  readonly portLevelSettings?: readonly ApisixUpstreamSettings[];
-}
-
-const getApisixRouteSpec = (object: KubeObject): ApisixRouteSpec => asRecord(object['spec']);
-const getApisixUpstreamSpec = (object: KubeObject): ApisixUpstreamSpec => asRecord(object['spec']);
-
-/**
- * The condition is named `Accepted` since version 2 of the APISIX controller, and `ResourcesAvailable` in earlier
- * versions.
- */
-const findAcceptedCondition = ({ object }: { readonly object: KubeObject }): UnknownRecord | null =>
-  findStatusCondition(object['status'], 'Accepted') ?? findStatusCondition(object['status'], 'ResourcesAvailable');
-
-const verifyApisixRouteStatus = (route: {
-  readonly ref: ObjectRef;
-  readonly object: KubeObject;
-}): Verification | null => {
-  const condition = findAcceptedCondition(route);
-  const name = formatObjectRef(route.ref);
-  // An ApisixRoute may have no status, because the APISIX controller's status updates can be disabled. The rollout then
-  // knows that it wrote the weight, but not that APISIX applied it.
-  if (condition === null) return { kind: 'reached', rung: 'V0' };
-  if ((asCount(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
-    return { kind: 'pending', waitingFor: `the APISIX controller to accept ${name}` };
-  if (isConditionTrue(condition)) return null;
-  return {
-    kind: 'refused',
-    code: 'route-not-accepted',
-    reason: `the APISIX controller rejected ${name}: ${formatControllerMessage(condition)}`,
-  };
-};
-
-const listHttpRules = (object: KubeObject): readonly ApisixHttpRule[] => getApisixRouteSpec(object).http ?? [];
-
-const listBackendsForService = (rule: ApisixHttpRule, service: string): readonly ApisixBackend[] =>
-  (rule.backends ?? []).filter(({ serviceName, weight }) => serviceName === service && weight !== 0);
-
-const hasBackendForService = (rule: ApisixHttpRule, service: string): boolean =>
-  listBackendsForService(rule, service).length > 0;
-
-const getRulePriority = (rule: ApisixHttpRule): number => rule.priority ?? 0;
-
-/** APISIX parses cookies itself, so the match needs no regular expression (apisix/core/ctx.lua). */
-const buildCohortMatchExpression = ({ kind, name, value }: Cohort): UnknownRecord => ({
-  subject: { scope: kind === 'header' ? 'Header' : 'Cookie', name },
-  op: 'Equal',
-  value,
-});
-
-const buildPreviewRule = (rule: ApisixHttpRule, service: string, cohort: Cohort): ApisixHttpRule => {
-  const { upstreams: _others, ...rest } = rule;
-  return {
-    ...rest,
-    priority: getRulePriority(rule) + 1,
-    match: { ...rule.match, exprs: [...(rule.match?.exprs ?? []), buildCohortMatchExpression(cohort)] },
-    backends: listBackendsForService(rule, service).map(({ weight: _weight, ...entry }) => entry),
-  };
-};
-
-/** Returns the part of a path that APISIX uses to look up routes. Everything after the first `*` is matched later. */
-const toPathLookupKey = (path: string): string => path.replace(/\*.*$/s, '*');
-
-const mayMatchValuesOverlap = (values: readonly string[], otherValues: readonly string[]): boolean =>
-  values.length === 0 ||
-  otherValues.length === 0 ||
-  values.some((text) => otherValues.includes(text)) ||
-  [...values, ...otherValues].some((text) => text.startsWith('*'));
-
-const mayMatchSameRequests = ({ match }: ApisixHttpRule, { match: otherMatch }: ApisixHttpRule): boolean => {
-  const otherLookupKeys = (otherMatch?.paths ?? []).map(toPathLookupKey);
-  return (
-    (match?.paths ?? []).some((path) => otherLookupKeys.includes(toPathLookupKey(path))) &&
-    mayMatchValuesOverlap(match?.hosts ?? [], otherMatch?.hosts ?? []) &&
-    mayMatchValuesOverlap(match?.methods ?? [], otherMatch?.methods ?? [])
-  );
-};
-
-/**
- * Finds an ApisixRoute rule for another backend that would lose requests to the preview rule, whose priority is raised.
- * Returns its index, or -1 if there is none.
- */
-const findConflictingRuleIndex = (rules: readonly ApisixHttpRule[], service: string): number => {
-  const stableRules = rules.filter((rule) => hasBackendForService(rule, service));
-  return rules.findIndex(
-    (otherRule) =>
-      !stableRules.includes(otherRule) &&
-      stableRules.some(
-        (rule) =>
-          [0, 1].includes(getRulePriority(otherRule) - getRulePriority(rule)) && mayMatchSameRequests(rule, otherRule),
-      ),
-  );
-};
-
-/**
- * Builds previews for APISIX. Each preview rule gets a higher priority than the rule that it copies, because APISIX
- * tries the longest path first, and then the highest priority:
- * https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroutehttp and lua-resty-radixtree
- * 2.9.2 (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f uses.
- */
-const previewRoute: PreviewRouteAdapter = {
-  handlesKind: ({ kind }) => kind === 'ApisixRoute',
-  copy: (object, service, cohort) => {
-    const rules = listHttpRules(object);
-    const stableRules = rules.filter((rule) => hasBackendForService(rule, service));
-    if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
-    const conflictIndex = findConflictingRuleIndex(rules, service);
-    if (conflictIndex >= 0)
-      return problem(
-        `spec.http[${conflictIndex}] has an overlapping path and would lose requests that match both rules. Raise its \`priority\` by 2`,
-      );
-    const { stream: _stream, ...spec } = getApisixRouteSpec(object);
-    const copy = cloneJsonWithChanges({
-      ...spec,
-      http: stableRules.map((rule) => buildPreviewRule(rule, service, cohort)),
-    });
-    return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec: copy } });
-  },
-  address: (object, service) => {
-    const rule = listHttpRules(object).find((candidate) => hasBackendForService(candidate, service));
-    return formatPublicAddress(rule?.match?.hosts?.[0], rule?.match?.paths?.[0]);
-  },
-  listServiceFields: (copy) => {
-    const fields: ServiceNameField[] = [];
-    for (const [ruleIndex, rule] of listHttpRules(copy).entries()) {
-      for (const [index, backend] of (rule.backends ?? []).entries()) {
-        fields.push([`/spec/http/${ruleIndex}/backends/${index}/serviceName`, backend.serviceName ?? '']);
-      }
-    }
-    return fields;
-  },
-  readStatus: verifyApisixRouteStatus,
-};
+} from '../base/weighted/entries.ts';
+import { createWeightedRouter, type WeightedRouterDefinition } from '../base/weighted/router.ts';
+import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
+import { apisixPreviewRoute } from './preview.ts';
+import {
+  type ApisixBackend,
+  type ApisixHttpRule,
+  type ApisixUpstreamReference,
+  findAcceptedCondition,
+  getApisixRouteSpec,
+  getApisixUpstreamSpec,
+  listHttpRules,
+  verifyApisixRouteStatus,
+} from './resources.ts';
 
 const GROUP = 'apisix.apache.org';
 const API_VERSION = `${GROUP}/v2`;
@@ -499,4 +328,4 @@ const apisixWeightedRouter = createWeightedRouter({
 });
 
 /** The router for Apache APISIX, which sets weights in the ingress controller's ApisixRoutes. */
-export const apisixRouter: TrafficRouter = withPreviewRoutes(apisixWeightedRouter, [previewRoute]);
+export const apisixRouter: TrafficRouter = withPreviewRoutes(apisixWeightedRouter, [apisixPreviewRoute]);

@@ -1,0 +1,175 @@
+// The entries of the `metrics` input, and the schemas with which a plan saves them.
+
+import { z } from 'zod';
+import { plannedProviderSchema } from './buckets.ts';
+import { metricEndpointSchema } from './endpoint.ts';
+import { countSchema, type Infer, pollIntervalSchema, textSchema, widenSchemaType } from './schema.ts';
+import { type Signal, signalsSchema } from './signals.ts';
+
+export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
+
+/** An entry of `metrics`. Presets are expanded once the cluster and the metrics provider are known. */
+export type ConfiguredMetric = MetricSpec | PresetSpec;
+
+const commonMetricSchema = z.object({
+  name: textSchema,
+  /**
+   * What happens if the metric has no data. `wait` fails the rollout after `no-data-timeout`, and `fail` does so after
+   * four scrape intervals. With `ignore`, the step ends without the metric.
+   */
+  onNoData: z.enum(['wait', 'fail', 'ignore']),
+  /** True if the metric is analysed and reported, but can never hold or fail the rollout. */
+  dryRun: z.boolean(),
+  /** The labels that distinguish copies of the same series when several Prometheus replicas scrape the same pods. */
+  replicaLabels: z.array(textSchema).max(100),
+  /** The endpoint from which the metric is read directly. Unset if a metrics provider evaluates it. */
+  endpoint: metricEndpointSchema.exactOptional(),
+  /**
+   * The metrics provider that evaluates this metric in its own query language, and reports it in fixed time buckets, as
+   * CloudWatch does. Unset for all other metrics.
+   */
+  store: plannedProviderSchema.exactOptional(),
+});
+
+/** A ratio that is used as a threshold. It excludes 0 and 1, at which the log-likelihood ratio would be infinite. */
+const ratioLimitSchema = z.number().gt(0).lt(1);
+const querySchema = z.string().max(64 * 1024);
+
+/**
+ * The common fields of the metrics that use the sequential test. They count requests, of which some fail or are too
+ * slow.
+ */
+const evidenceMetricSchema = commonMetricSchema.extend({
+  /**
+   * A canary above this failure ratio is rolled back if stable is below it, or if the canary is also worse than stable.
+   * While both versions are above it, the weight is held, for at most `no-data-timeout` in total.
+   */
+  ceiling: ratioLimitSchema.nullable(),
+  /** The failure ratio below which the canary is never rolled back. */
+  floor: ratioLimitSchema.nullable(),
+  /**
+   * The SLO from which the metric's maximum failure ratio (`ceiling`) is derived. The ceiling is `burnRate` times the
+   * error budget. The error budget is 1 minus the `objective`, such as 0.999.
+   */
+  slo: z.object({ objective: ratioLimitSchema, burnRate: z.number().positive().finite() }).nullable(),
+});
+
+const countedMetricSchema = evidenceMetricSchema.extend({
+  kind: z.literal('counted'),
+  /** The selector of the counter for all requests. */
+  requests: querySchema,
+  /** The selector of the counter for failed requests. */
+  failures: querySchema,
+  /** Separate selectors for the canary, if its series have different labels than stable's. */
+  canary: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
+  /**
+   * How the preset that defined this metric interprets its series, such as which label holds the HTTP status. Unset if
+   * the user wrote the selectors, or if the plan was saved by an early version of the action (commit 8f64e29).
+   */
+  signals: signalsSchema.exactOptional(),
+});
+/** An error metric, defined by two selectors of cumulative counters that may contain placeholders. */
+export type CountedSpec = Infer<typeof countedMetricSchema>;
+
+const latencyMetricSchema = evidenceMetricSchema.extend({
+  kind: z.literal('latency'),
+  histogram: querySchema,
+  /** A separate histogram selector for the canary, if its series have different labels than stable's. */
+  canaryHistogram: querySchema.exactOptional(),
+  /**
+   * Set if a preset found no classic buckets, so that only the request count and the total duration are read. With
+   * `summary`, `histogram` selects the `_count` series. With `native`, it selects a native histogram.
+   */
+  form: z.enum(['summary', 'native']).exactOptional(),
+  /**
+   * How the preset that defined this metric interprets its series, such as which labels hold the HTTP route. Unset if
+   * the user wrote the selector, or if the plan was saved by an early version of the action.
+   */
+  signals: signalsSchema.exactOptional(),
+  /**
+   * The latency above which a request counts as slow, in the histogram's unit. It must be one of the histogram's bucket
+   * boundaries. If null, suitable boundaries are chosen from stable's latencies before the rollout. Such boundaries are
+   * also added if stable routinely exceeds this one.
+   */
+  bound: z.number().finite().nullable(),
+  unit: textSchema.nullable(),
+});
+/**
+ * A latency metric, defined by a selector for the `_bucket` series of a classic histogram. Requests slower than a bound
+ * count as failures. A metric with `form` has no bounds, and only a mean latency.
+ */
+export type LatencySpec = Infer<typeof latencyMetricSchema>;
+
+const measuredMetricSchema = commonMetricSchema.extend({
+  kind: z.literal('measured'),
+  query: querySchema,
+  min: z.number().nullable(),
+  max: z.number().nullable(),
+  /** How far the canary's value may exceed stable's, as a fraction. 0.2 means 20% above stable. */
+  maxIncrease: z.number().nullable(),
+  /** How far the canary's value may fall below stable's, as a fraction. 0.2 means 20% below stable. */
+  maxDecrease: z.number().exactOptional(),
+  unit: textSchema.nullable(),
+  /** The number of failed measurements that one step tolerates. It is ignored if `failedChecks` is set. */
+  failureLimit: countSchema,
+  /**
+   * The number of failed measurements in the whole rollout that triggers a rollback. The weight does not rise while
+   * measurements fail. If null, this limit is off.
+   */
+  failedChecks: countSchema.nullable(),
+  /**
+   * The time between two measurements. It is ignored for a provider that reports in time buckets, where each bucket is
+   * one measurement.
+   */
+  everyMs: pollIntervalSchema,
+});
+
+export const metricSpecSchema = widenSchemaType<MetricSpec>(
+  z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema, measuredMetricSchema]),
+);
+
+/**
+ * A `metrics` entry with `auto` or the name of a preset. It expands into the metrics `NAME: failures` and `NAME:
+ * latency`. If there is no latency histogram, it expands into one error metric named `NAME`.
+ */
+export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
+  readonly kind: 'preset';
+  readonly preset: string;
+  /** The latency limit for the preset, in `boundUnit` if that is set, and otherwise in the histogram's unit. */
+  readonly bound: number | null;
+  readonly boundUnit?: 's';
+  /**
+   * The preset's additional checks, such as `client-errors` or `per-route`, that the user turned off. Unset if all are
+   * on.
+   */
+  readonly off?: readonly Signal[];
+}
+
+/** A `query` metric: a PromQL expression with placeholders that returns one number. At least one threshold is set. */
+export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
+  /** The thresholds that the user wrote with a unit, such as `99%`, for display in the plan. */
+  readonly written?: { readonly min?: string; readonly max?: string };
+  /**
+   * Suspected mistakes in the query or its thresholds, which only stable's data can confirm. Pre-flight tests them
+   * against that data, and then removes this field.
+   */
+  readonly stableChecks?: readonly StableCheck[];
+}
+
+/** True if the query has a threshold relative to stable. */
+export const hasRelativeThreshold = ({
+  maxIncrease,
+  maxDecrease,
+}: Pick<MeasuredSpec, 'maxIncrease' | 'maxDecrease'>): boolean => maxIncrease !== null || maxDecrease !== undefined;
+
+/** A possible mistake in a query or its thresholds, which only stable's data can confirm. */
+export interface StableCheck {
+  /**
+   * The condition that confirms a suspected mistake in a query. Either stable's value lies between `above` and `upTo`,
+   * or the query in `isEmpty` returns no data.
+   */
+  readonly when: { readonly above: number; readonly upTo: number | null } | { readonly isEmpty: string };
+  readonly severity: 'error' | 'warning';
+  readonly message: string;
+  readonly advice: string | null;
+}
