@@ -16,9 +16,10 @@ export const runStatusCommand = async (input: ControlInput): Promise<JobResult> 
   const targets = await listTargetRollouts(input);
   if (!targets.ok) return targets.problem;
   const entries = await Promise.all(targets.value.map((target) => loadRolloutEntry(input, target)));
-  const rollouts = entries.filter((entry) => entry !== null).flatMap(listMemberEntries);
-  const countText = rollouts.length === 1 ? '1 rollout is' : `${rollouts.length} rollouts are`;
-  const text = rollouts.length === 0 ? 'No rollout is in progress' : `${countText} in progress`;
+  const openEntries = entries.filter((entry) => entry !== null);
+  const rollouts = openEntries.flatMap(listMemberEntries);
+  const countText = openEntries.length === 1 ? '1 rollout is' : `${openEntries.length} rollouts are`;
+  const text = openEntries.length === 0 ? 'No rollout is in progress' : `${countText} in progress`;
   return toJobResult({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
 };
 

@@ -46,7 +46,7 @@ export const runSweepCommand = async (input: ControlInput): Promise<JobResult> =
   const drainSweepQueue = async (): Promise<void> => {
     for (let target = queue.shift(); target !== undefined; target = queue.shift()) {
       const entry = await recoverRolloutIfOrphaned(input, target);
-      if (entry !== null) entries.push(...listMemberEntries(entry));
+      if (entry !== null) entries.push(entry);
     }
   };
   await Promise.all(Array.from({ length: MAX_CONCURRENT_SWEEPS }, drainSweepQueue));
@@ -56,7 +56,8 @@ export const runSweepCommand = async (input: ControlInput): Promise<JobResult> =
     if (owner === null && state.kind === 'none') await removeLockIfStale(input, target);
   }
   const reason = summarizeSweep(entries);
-  return toJobResult({ kind: 'accepted', reason, rollouts: entries, failed: reason.code === 'sweep-failed' });
+  const rollouts = entries.flatMap(listMemberEntries);
+  return toJobResult({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });
 };
 
 const summarizeSweep = (entries: readonly RolloutEntry[]): Reason => {
@@ -74,7 +75,8 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
   if (target.lockOnly === true) return removeLockIfStale(input, target);
   const initialEntry = await loadRolloutEntry(input, target);
   if (initialEntry?.rollout == null) return initialEntry;
-  const deps = { ...input, store: input.openStateStore(target), log: createRolloutPrefixedLog(input, target) };
+  const log = createRolloutPrefixedLog(input, initialEntry.rollout);
+  const deps = { ...input, store: input.openStateStore(target), log };
   const holdEndsAt = getFailedCanaryExpiry(initialEntry.rollout);
   if (holdEndsAt !== null && input.clock.now() < holdEndsAt && !(await hasPendingAbort(deps.store)))
     return { ...initialEntry, note: `The failed canary is kept for debugging until ${formatTime(holdEndsAt)}` };
@@ -121,11 +123,15 @@ const removeLockIfStale = async (
   return { ...entry, lock: 'free', note: 'Removed the stale lock of a run that ended before its rollout started' };
 };
 
-/** A sweep reconciles several rollouts concurrently, so each log line is prefixed with its Deployment. */
-const createRolloutPrefixedLog =
-  ({ log }: ControlInput, { namespace, deployment }: OpenRollout): ControlInput['log'] =>
-  (entry) =>
-    log({ ...entry, group: 'Sweep', text: `${namespace}/${deployment}: ${entry.text}` });
+/**
+ * A sweep reconciles several rollouts concurrently, so each log line names its namespace and Deployment. The lines of a
+ * release of several already name their Deployment.
+ */
+const createRolloutPrefixedLog = ({ log }: ControlInput, { plan, members }: Rollout): ControlInput['log'] => {
+  const { namespace, deployment } = plan.target;
+  const prefix = members === undefined ? `${namespace}/${deployment}` : namespace;
+  return (entry) => log({ ...entry, group: 'Sweep', text: `${prefix}: ${entry.text}` });
+};
 
 /**
  * True if a rollout halted after stable's update had begun. The healthy version is then serving the users, and an
