@@ -26,7 +26,7 @@ import { addRbacRoleToChartOrManifestRejection } from './permissions.ts';
 import { finishRolloutInPostStep } from './post-step.ts';
 import { recoverRolloutsOfEarlierRuns, runCanaryRelease } from './release.ts';
 import type { ReleaseInput } from './release-input.ts';
-import { withGroupOfLastRelease } from './rollback-group.ts';
+import { addGroupOfLastRelease } from './rollback-group.ts';
 import { runStatusCommand } from './status.ts';
 import { runSweepCommand } from './sweep.ts';
 
@@ -89,14 +89,17 @@ export const runReleaseCommand = async (
   const { deployment, followed } = request.spec;
   const namespace =
     request.spec.namespace ?? (await adapters.files.findNamespace(deployment)) ?? adapters.cluster.defaultNamespace;
-  const requested: ReleaseCommandInput = {
+  const configured: ReleaseCommandInput = {
     ...buildCommandDependencies(host, adapters),
     ...request,
-    spec: await withGroupOfLastRelease(request.spec, namespace, adapters, host.cancelled),
     rolloutId: host.identity.rolloutId,
     store: adapters.openStateStore({ namespace, deployment }),
   };
-  if (followed !== undefined) return runReleaseRequiringFlaggerOrArgo(host, requested, namespace, followed.otherwise);
+  if (followed !== undefined) return runReleaseRequiringFlaggerOrArgo(host, configured, namespace, followed.otherwise);
+
+  const groupSpec = await addGroupOfLastRelease(configured, namespace);
+  if (!groupSpec.ok) return groupSpec.problem;
+  const requested = { ...configured, spec: groupSpec.value };
 
   // Determine the exact version to release: the digests of moving tags, and the chart or manifests.
   const tags = await resolveMovingTags(requested);

@@ -1,28 +1,57 @@
-import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
+import type { Finding } from '../findings/finding.ts';
+import { createObjectRef, DEPLOYMENT, formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
 import { listNamedDeployments } from '../model/group.ts';
+import { buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
-import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import { readReleaseRecord } from '../whole-release/objects/record.ts';
+import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
+import type { ReleaseInput } from './release-input.ts';
 
-/**
- * Adds the other Deployments of the last release to a rollback. They are rolled back in any case, and must not change
- * without a canary. If stable cannot be read, the spec stays as it is.
- */
-export const withGroupOfLastRelease = async (
-  spec: Spec,
+/** Reads a Deployment. Returns null after a lasting error, such as a missing permission, which pre-flight explains. */
+const readDeployment = async (
+  { cluster, cancelled }: ReleaseInput,
   namespace: string,
-  { cluster, findMemberSettings }: Pick<JobDependencies, 'cluster' | 'findMemberSettings'>,
-  signal: AbortSignal,
-): Promise<Spec> => {
-  if (spec.command !== 'rollback') return spec;
-  const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, spec.deployment), signal);
-  if (stable.kind !== 'ok') return spec;
+  name: string,
+): Promise<Result<KubeObject | null, Finding>> => {
+  const ref = createObjectRef(DEPLOYMENT, namespace, name);
+  const result = await cluster.read(ref, cancelled);
+  if (result.kind === 'ok') return ok(result.value);
+  const isOutage = !cancelled.aborted && (result.kind === 'unreachable' || result.kind === 'throttled');
+  return isOutage ? problem(toApiErrorFinding(result, formatObjectRef(ref), cluster.server)) : ok(null);
+};
+
+const readGroupOfLastRelease = async (input: ReleaseInput, namespace: string): Promise<Result<Spec, Finding>> => {
+  const { spec, findMemberSettings } = input;
+  const stable = await readDeployment(input, namespace, spec.deployment);
+  if (!stable.ok) return stable;
   const named = listNamedDeployments(spec);
   const others: string[] = [];
   for (const name of readReleaseRecord(stable.value)?.group ?? []) {
     if (named.includes(name) || findMemberSettings?.(name) == null) continue;
-    const live = await cluster.read(createObjectRef(DEPLOYMENT, namespace, name), signal);
-    if (live.kind !== 'missing') others.push(name);
+    const live = await readDeployment(input, namespace, name);
+    if (!live.ok) return live;
+    if (live.value !== null) others.push(name);
   }
-  return others.length === 0 ? spec : { ...spec, group: [...named, ...others] };
+  return ok(others.length === 0 ? spec : { ...spec, group: [...named, ...others] });
+};
+
+/**
+ * Adds the other Deployments of the last release to a rollback. They are rolled back in any case, and must not change
+ * without a canary.
+ */
+export const addGroupOfLastRelease = async (
+  input: ReleaseInput,
+  namespace: string,
+): Promise<Result<Spec, JobResult>> => {
+  if (input.spec.command !== 'rollback') return ok(input.spec);
+  const readGroup = async (): Promise<Result<Spec, JobResult>> => {
+    const spec = await readGroupOfLastRelease(input, namespace);
+    if (spec.ok) return spec;
+    const subject = { namespace, deployment: input.spec.deployment, images: [] };
+    return problem(toJobResult(buildRejectionFromFindings([spec.problem], subject)));
+  };
+  return retryDuringApiOutage(input, readGroup, (result) => (result.ok ? null : findTransientApiError(result.problem)));
 };

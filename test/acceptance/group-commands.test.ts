@@ -156,3 +156,29 @@ test('`on-failure: hold` keeps the failed canary and its config until `abort`', 
     await runCommandJob(team, 'abort');
     expectGroupOnVersion(team, '1');
   }));
+
+test('a sweep counts the release as one rollout, and names each Deployment once in a line', () =>
+  inGroupShop('apply', async (team) => {
+    await (await startGroupRelease(team)).die();
+    const sweep = await runCommandJob(team, 'sweep', { deployment: '' });
+
+    expect(sweep.outputs['reason']).toBe('Checked 1 rollout');
+    expect(getRolloutEntries(sweep)).toHaveLength(3);
+    expect(sweep.stdout).toContain('shop: api: ');
+    expectGroupOnVersion(team, '1');
+  }));
+
+test('a rollback that names one Deployment still finds the others after an API outage', () =>
+  inGroupShop('helm', async (team) => {
+    const objects = buildGroupRelease('2');
+    await team.deploy(objects);
+    const outageEndsAt = Date.now() + 20_000;
+    team.cluster.faults.push({
+      matches: ({ verb, resource }) => verb === 'get' && resource === 'deployments' && Date.now() < outageEndsAt,
+      answer: { kind: 'status', code: 503, reason: 'ServiceUnavailable', message: 'restarting' },
+    });
+    const rollback = await team.deploy(objects, { command: 'rollback', deployment: 'api' });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(rollback.result.services).toHaveLength(3);
+  }));
