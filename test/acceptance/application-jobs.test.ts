@@ -1,7 +1,7 @@
 // Tests when the Jobs of a whole release run, and what the plan says about them.
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
-import { buildHookJobManifest, buildRoutedService } from '../sandbox/manifests.ts';
+import { buildConfigMapManifest, buildHookJobManifest, buildRoutedService } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
 import { expectStatus } from './rollout-control.ts';
 import { GOOD_IMAGE } from './shop.ts';
@@ -135,3 +135,18 @@ test('runs each of two hook Jobs that have the same `generateName`', () =>
     );
     expect(team.jobs).toEqual(['registry.example/schema:2', 'registry.example/seed:2']);
   }));
+
+test('updates an existing ConfigMap hook that its policy does not delete, as Helm 4 does', () => {
+  const annotations = { 'helm.sh/hook': 'pre-upgrade', 'helm.sh/hook-delete-policy': 'hook-failed' };
+  const buildHook = (MODE: string) => {
+    const hook = buildConfigMapManifest('migration-settings', { MODE });
+    return { ...hook, metadata: { ...hook.metadata, annotations } };
+  };
+  return inTeam({ tool: 'helm', installed: [...buildRoutedService('web', '1'), buildHook('old')] }, async (team) => {
+    const { uid } = team.object('ConfigMap', 'migration-settings').metadata;
+    const release = await team.deploy([...buildRoutedService('web', '2'), buildHook('new')], { deployment: 'web' });
+
+    expectStatus(release, 'promoted', 'completed', 0);
+    expect(team.object('ConfigMap', 'migration-settings')).toMatchObject({ metadata: { uid }, data: { MODE: 'new' } });
+  });
+});
