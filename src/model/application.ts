@@ -202,9 +202,11 @@ export const applicationSchema = z.object({
       rollbackTo: countSchema.exactOptional(),
       /**
        * True if Helm runs last, because the chart contains the route or the autoscaler, or removes stable's Service or
-       * one of its ports.
+       * one of its ports. Read it with `isHelmPlannedLast`. The key keeps the name under which it is saved.
        */
       ownsRoute: flagSchema,
+      /** True if Helm runs last, and a target port of any Deployment with a canary moves. */
+      movesPort: flagSchema,
       /** True if Helm uses server-side apply for this release. */
       isServerSide: flagSchema,
       /**
@@ -230,6 +232,8 @@ export const applicationSchema = z.object({
     .exactOptional(),
 });
 export type PlannedApplication = Infer<typeof applicationSchema>;
+
+export const isHelmPlannedLast = (plan: PlannedApplication | undefined): boolean => plan?.helm?.ownsRoute === true;
 
 export const applicationProgressSchema = z.object({
   /**

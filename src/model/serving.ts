@@ -1,6 +1,8 @@
 // Determines which version serves users while stable is updated or has no ready pod. Pre-flight advice, the state
 // machine and the reports all use this file, so that they agree.
+
 import { ALL_TRAFFIC } from '../util/units.ts';
+import { isHelmPlannedLast } from './application.ts';
 import type { Plan } from './plan.ts';
 import type { Rollout, VersionStatus } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
@@ -12,7 +14,7 @@ import type { StableRequirement } from './traffic.ts';
  * canary's weights and stable's minimum size. The rollout then updates stable and its config itself, as with `apply`.
  */
 export const doesHelmRunLast = ({ target, yieldsToHelm }: Plan): boolean =>
-  yieldsToHelm === true || target.application?.helm?.ownsRoute === true;
+  yieldsToHelm === true || isHelmPlannedLast(target.application);
 
 /** Why requests are routed to stable during its own update. */
 export type StableTrafficCause = 'replicas' | 'last-step';

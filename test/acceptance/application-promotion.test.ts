@@ -190,3 +190,24 @@ test('a sweep without the chart does not move a port back under traffic', () =>
     expect(team.helm?.history).toHaveLength(2);
     expect([...refused]).toEqual([]);
   }));
+
+test('`abort` does not move a port back once the canary has lost its traffic for Helm', () =>
+  inTeam({ tool: 'helm', inputs, installed: buildOnPort('1', 80) }, async (team) => {
+    const refused = watchRefusedRequests(team);
+    const hasTrafficReturned = () =>
+      team.readTags('web')[0] === '2' &&
+      /web-canary[^}]*"weight":0/.test(JSON.stringify(team.object('HTTPRoute', 'web').spec));
+    team.cluster.faults.push({
+      matches: ({ verb, resource }) => verb === 'patch' && resource === 'httproutes' && hasTrafficReturned(),
+      answer: { kind: 'status', code: 403, reason: 'Forbidden', message: 'denied by a policy' },
+    });
+    const objects = buildOnPort('2', 8080);
+    expectStatus(await team.deploy(objects), 'halted', 'forbidden', 1);
+    team.cluster.faults.length = 0;
+
+    expectStatus(await runCommandJob(team, 'abort', team.toInputs(objects)), 'rejected', 'command-refused', 1);
+    expectStatus(await runCommandJob(team, 'promote', team.toInputs(objects)), 'promoted', 'completed', 0);
+    expect(team.helm?.history).toHaveLength(2);
+    expect([...refused]).toEqual([]);
+    expectTeamCleanedUp(team);
+  }));

@@ -55,6 +55,8 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
     case 'abort':
       if (rollout.committedAt === null || isAtUserDeployStep(rollout) || canUndoHaltedPromotionAfterTakeover(rollout))
         return null;
+      if (rollout.haltedBy !== undefined && isMovedPortUnderTraffic(rollout))
+        return 'stable serves all traffic on its new port, so going back now would lose requests. Finish the release with `command: promote`. After that, `command: rollback` releases the previous version';
       return rollout.haltedBy === undefined || canUndoPromotion(rollout)
         ? 'stable is already being updated. When the promotion has finished, run `command: rollback` to restore the previous version'
         : 'the new version serves all traffic, and only the cleanup is left. Finish it with `command: promote`. After that, `command: rollback` releases the previous version';
@@ -71,12 +73,18 @@ export const isAtUserDeployStep = ({ stage }: Rollout): boolean => hasStageFlag(
 const canUndoHaltedPromotionAfterTakeover = (rollout: Rollout): boolean =>
   rollout.haltedBy !== undefined && rollout.observation === null && canUndoPromotion(rollout);
 
+/** True while the canary is out of the route for Helm, so that moving a port back would lose requests. */
+export const isMovedPortUnderTraffic = ({ plan, stage }: Rollout): boolean =>
+  hasStageFlag(stage, 'isHelmHandover') && plan.target.application?.helm?.movesPort === true;
+
 /**
  * True if a promotion can still be undone. That is impossible if the canary becomes the next stable, or once the
  * cleanup has begun.
  */
-export const canUndoPromotion = ({ plan, stage }: Rollout): boolean =>
-  getWorkloadKind(plan.target).updatesStable && !hasStageFlag(stage, 'isCleanup');
+export const canUndoPromotion = (rollout: Rollout): boolean =>
+  getWorkloadKind(rollout.plan.target).updatesStable &&
+  !hasStageFlag(rollout.stage, 'isCleanup') &&
+  !isMovedPortUnderTraffic(rollout);
 
 /**
  * True if a promotion is not advancing. Either a run has only just taken it over, or it is waiting for the user's

@@ -192,14 +192,17 @@ const buildMemberApplicationPlan = (
   const { plan, items, canaries } = applicationPlan;
   const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
   const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
-  const ownsRoute = members.some(
+  const runsHelmLast = members.some(
     ({ plan: { yieldsToHelm, target } }) =>
       yieldsToHelm || canaries.some(({ stable }) => removesRouteBackend(applicationPlan, target, stable)),
+  );
+  const movesPort = canaries.some(
+    ({ stable }) => listPortChanges(items, stable).flatMap(listTargetPortMoves).length > 0,
   );
   const ownFields: Partial<PlannedApplication> = {
     ...(canary?.restartsStable && { restartsStable: true }),
     ...(portChanges.length > 0 && { portChanges }),
-    ...(plan.helm && ownsRoute && { helm: { ...plan.helm, ownsRoute } }),
+    ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, ownsRoute: true, ...(movesPort && { movesPort }) } }),
   };
   if (member === members[0]) return { ...plan, ...ownFields };
   return { ...plan, ...ownFields, changes: [], migrations: [], followsLead: true };

@@ -3,7 +3,7 @@ import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../model/application.ts';
-import { listTargetPortMoves } from '../../model/service-ports.ts';
+import { isHelmPlannedLast } from '../../model/application.ts';
 import { asString, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
 import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
@@ -70,9 +70,9 @@ const classifyHelmFailure = async (context: TaskContext, text: string): Promise<
   if (context.rollout === null) return undoResult;
   // If Helm runs last, stable has the new version even if Helm never began. It should not be ahead of Helm's history,
   // but it has all traffic by now, so moving a port back would lose requests.
-  if (context.plan.helm?.ownsRoute && !(await hasHelmMadeRevision(context, context.plan.helm))) {
-    const portChanges = context.members.flatMap(({ target }) => target.application?.portChanges ?? []);
-    if (portChanges.flatMap(listTargetPortMoves).length === 0) return undoResult;
+  const { helm } = context.plan;
+  if (helm !== undefined && isHelmPlannedLast(context.plan) && !(await hasHelmMadeRevision(context, helm))) {
+    if (!helm.movesPort) return undoResult;
     const advice =
       'Stable keeps the new version, because its port has moved. Helm has no revision for it, so complete this release before any rollback';
     return { kind: 'done', failure: createTaskFailure('release-incomplete', `${text}. ${advice}`).reason };

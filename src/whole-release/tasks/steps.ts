@@ -10,6 +10,7 @@ import type {
   ConfigCopy,
   PlannedMigration,
 } from '../../model/application.ts';
+import { isHelmPlannedLast } from '../../model/application.ts';
 import type { PortChange } from '../../model/service-ports.ts';
 import { isRollingWorkloadKind } from '../objects/workloads.ts';
 import { buildRetargetServiceTask, buildSetChartStrategyTask } from './before-stable.ts';
@@ -83,13 +84,13 @@ const listStableRefs = ({ stable, members }: TaskContext): readonly ObjectRef[] 
 
 /** Lists the port changes that the action makes itself. Helm makes them if it writes stable. */
 const listOwnPortChanges = ({ plan, members }: TaskContext): readonly PortChange[] =>
-  plan.helm === undefined || plan.helm.ownsRoute
+  plan.helm === undefined || isHelmPlannedLast(plan)
     ? members.flatMap(({ target }) => target.application?.portChanges ?? [])
     : [];
 
 /** Lists the chart's config that the action promotes itself. */
 const listOwnChartConfig = (context: TaskContext): readonly ConfigCopy[] =>
-  listCanaryConfigCopies(context).filter(({ isHook }) => isHook || context.plan.helm?.ownsRoute);
+  listCanaryConfigCopies(context).filter(({ isHook }) => isHook || isHelmPlannedLast(context.plan));
 
 /**
  * Lists the tasks that remove the action's field manager from the chart's objects that the rollout wrote, so that Helm
@@ -107,7 +108,7 @@ const listRemoveOwnFieldManagerTasks = (context: TaskContext, step: 'promote' | 
   ];
   if (step === 'promote') refs.push(...listChangesInPhases(context, 'before').map(({ ref }) => ref));
   // Unless Helm runs last, this rollout still manages the routes and autoscalers, which are then not in the chart.
-  for (const { target } of plan.helm.ownsRoute ? members : [])
+  for (const { target } of isHelmPlannedLast(plan) ? members : [])
     refs.push(...target.routes, ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []));
   return withoutDuplicateRefs(refs).map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
 };
@@ -151,7 +152,7 @@ const listPromoteConfigTasks = (context: TaskContext): readonly Task[] => {
 };
 
 const listPromoteTasks = (context: TaskContext, { started }: ApplicationProgress): readonly Task[] => {
-  const runsHelmLast = context.plan.helm?.ownsRoute === true;
+  const runsHelmLast = isHelmPlannedLast(context.plan);
   // Once Helm has begun, it alone writes the chart's objects.
   if ('helm' in started) return listHelmTasks(context);
   const tasks = [
@@ -193,7 +194,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   const stableChanges =
     via === 'apply' ? listChangesInPhases(context, 'canary').filter(({ ref }) => isRollingWorkloadKind(ref)) : [];
   // If Helm has run last, a random annotation may have started another rolling update of stable.
-  const awaitedChanges = context.plan.helm?.ownsRoute
+  const awaitedChanges = isHelmPlannedLast(context.plan)
     ? listChangesInPhases(context, 'canary', 'after')
     : listChangesInPhases(context, 'after');
   return [
@@ -249,9 +250,8 @@ const listCleanUpTasks = (
 
 /** The lead runs the release's tasks. Another member only reads what Helm has written to its own stable. */
 const listFollowerTasks = (context: TaskContext, step: ApplicationStep): readonly Task[] => {
-  const { helm } = context.plan;
-  if (helm === undefined) return [];
-  return step === (helm.ownsRoute ? 'upgrade' : 'promote') ? [buildAdoptTemplateTask(context)] : [];
+  if (context.plan.helm === undefined) return [];
+  return step === (isHelmPlannedLast(context.plan) ? 'upgrade' : 'promote') ? [buildAdoptTemplateTask(context)] : [];
 };
 
 export const listTasksForReleasePhase = (

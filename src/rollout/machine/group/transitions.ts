@@ -10,7 +10,7 @@ import type { Reason } from '../../../model/reason.ts';
 import type { Rollout } from '../../../model/rollout.ts';
 import { hasStageFlag } from '../../../model/stage-flags.ts';
 import type { Ms } from '../../../util/units.ts';
-import { canUndoPromotion } from '../commands.ts';
+import { canUndoPromotion, isMovedPortUnderTraffic } from '../commands.ts';
 import { makeNextStateTransition } from '../decide.ts';
 import { withFailedCanaryKept } from '../held-canary.ts';
 import { undoPromotion } from '../read-stable.ts';
@@ -38,7 +38,9 @@ const buildReasonForOtherMembers = ({ reason, plan }: Rollout): Reason => {
 const followRollback = (member: Rollout, reason: Reason, now: Ms): Rollout => {
   if (isTerminalPhase(member.phase) || isGoingBack(member)) return member;
   if (member.committedAt === null) return startRollback(member, reason, now);
-  return canUndoPromotion(member) ? undoPromotion(dropCancellableEffects(member), reason, now) : member;
+  // A failed `helm upgrade --atomic` moves the ports back itself, and the other members must follow it.
+  const canGoBack = canUndoPromotion(member) || isMovedPortUnderTraffic(member);
+  return canGoBack ? undoPromotion(dropCancellableEffects(member), reason, now) : member;
 };
 
 const isFailure = ({ current, next }: Proposal): boolean =>
