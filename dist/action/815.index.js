@@ -4724,8 +4724,8 @@ const convertAllReleases = (migrationSources, request) => {
 
 // EXTERNAL MODULE: ./lib/model/rejection.js
 var rejection = __webpack_require__(99574);
-// EXTERNAL MODULE: ./lib/routers/index.js + 87 modules
-var routers = __webpack_require__(22025);
+// EXTERNAL MODULE: ./lib/routers/index.js + 89 modules
+var routers = __webpack_require__(24572);
 // EXTERNAL MODULE: ./lib/bootstrap/compose.js + 193 modules
 var compose = __webpack_require__(34160);
 // EXTERNAL MODULE: ./lib/bootstrap/configure.js
