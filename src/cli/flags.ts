@@ -51,7 +51,8 @@ const buildValueOption = (input: InputDefinition): Option => {
   const option = new Option(`--${name} ${type === 'boolean' ? '[true|false]' : `<${type}>`}`, formatInputHelp(input));
   // Commander would otherwise treat `--no-data-timeout` as the negation of `--data-timeout`.
   option.negate = false;
-  return ['list', 'headers', 'yaml'].includes(type) ? option.argParser(collectRepeatedFlag) : option;
+  const isRepeatable = name === 'deployment' || ['list', 'headers', 'yaml'].includes(type);
+  return isRepeatable ? option.argParser(collectRepeatedFlag) : option;
 };
 
 /**

@@ -71,7 +71,7 @@ const addSubcommand = (
   command.action((deployment: string | undefined) => {
     const parsedOptions: ParsedOptions = command.optsWithGlobals();
     if (deployment === undefined) return run(parsedOptions);
-    if ((parsedOptions['deployment'] ?? deployment) !== deployment)
+    if (String(parsedOptions['deployment'] ?? deployment) !== deployment)
       command.error('error: the Deployment is named twice, as an argument and with --deployment');
     return run({ ...parsedOptions, deployment });
   });

@@ -161,3 +161,9 @@ test("the action's bundle has none of the CLI's libraries", () => {
     'log-update',
   ]);
 });
+
+test('reads a repeated --deployment as a list', async () => {
+  const { values } = await readFlagInputs(['run', '--deployment', 'web', '--deployment', 'api']);
+
+  expect(values['deployment']).toBe('web\napi');
+});
