@@ -85,11 +85,19 @@ export const hasSamePodSelector = (a: KubeObject, b: KubeObject): boolean =>
   toCanonicalJson(asRecord(a['spec'])['podSelector'] ?? {}) ===
   toCanonicalJson(asRecord(b['spec'])['podSelector'] ?? {});
 
+/** An ExternalSecret's store has the default kind `SecretStore`, which only the live object may spell out. */
+const getSecretStore = ({ spec }: KubeObject): string => {
+  const { kind = 'SecretStore', name } = asRecord(asRecord(spec)['secretStoreRef']);
+  return `${kind}/${name}`;
+};
+
 /** Returns the live object with the entries that `next` adds. Objects of other kinds are returned as they are. */
 export const withAdditions = (live: KubeObject, next: KubeObject): KubeObject => {
   if (live.kind === 'CustomResourceDefinition') return withNewCrdFields(live, next);
   // The rules of a NetworkPolicy that selects other pods are not meant for the present ones.
   if (!hasSamePodSelector(live, next)) return live;
+  // The old store may lack the new keys, and one missing key stops the whole ExternalSecret from being synced.
+  if (getSecretStore(live) !== getSecretStore(next)) return live;
   let extended = live;
   for (const field of listAdditiveFields(live)) {
     const entries = readEntries(live, field);
@@ -122,10 +130,25 @@ export const findGeneratedSecretName = ({ kind, metadata, spec }: KubeObject): s
   return asString(asRecord(asRecord(spec)['target'])['name']) ?? metadata.name;
 };
 
-/** Lists the keys that the Secret of an ExternalSecret or SealedSecret is certain to get. */
-export const listGeneratedSecretKeys = ({ spec }: KubeObject): readonly string[] => {
-  const { encryptedData, data, target } = asRecord(spec);
+/**
+ * Lists the keys that the Secret of an ExternalSecret or SealedSecret is certain to get. An ExternalSecret's template
+ * replaces its other keys by default: https://external-secrets.io/latest/guides/templating/
+ */
+export const listGeneratedSecretKeys = ({ kind, spec }: KubeObject): readonly string[] => {
+  const { encryptedData, data, target, template: sealedTemplate } = asRecord(spec);
+  if (kind === 'SealedSecret') {
+    const values = { ...asRecord(encryptedData), ...asRecord(asRecord(sealedTemplate)['data']) };
+    return Object.keys(values).filter((key) => values[key] !== null);
+  }
   const template = asRecord(asRecord(target)['template']);
-  if ('data' in template || 'templateFrom' in template) return Object.keys(asRecord(template['data']));
-  return [...Object.keys(asRecord(encryptedData)), ...asRecordArray(data).map(({ secretKey }) => String(secretKey))];
+  const templateKeys = Object.keys(asRecord(template['data']));
+  const hasTemplate = 'data' in template || 'templateFrom' in template;
+  if (hasTemplate && template['mergePolicy'] !== 'Merge') return templateKeys;
+  return [...new Set([...templateKeys, ...asRecordArray(data).map(({ secretKey }) => String(secretKey))])];
+};
+
+/** True if an ExternalSecret also gets keys that its manifest does not name. */
+export const hasUnlistedSecretKeys = ({ spec }: KubeObject): boolean => {
+  const { dataFrom, target } = asRecord(spec);
+  return dataFrom !== undefined || 'templateFrom' in asRecord(asRecord(target)['template']);
 };

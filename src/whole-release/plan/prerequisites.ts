@@ -2,9 +2,12 @@
 
 import type { Finding } from '../../findings/finding.ts';
 import { createFinding } from '../../findings/finding.ts';
+import { downgradeToWarning } from '../../findings/position.ts';
+import { isSameConfigMapOrSecret } from '../../kube/objects/config-names.ts';
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import { getApiGroup, POD } from '../../kube/objects/objects.ts';
+import { listRequiredConfigReferences } from '../../kube/objects/references.ts';
 import { asStringMap } from '../../kube/objects/selecting.ts';
 import type { ApplicationChange } from '../../model/application.ts';
 import { asRecord, toCanonicalJson } from '../../util/shape.ts';
@@ -13,14 +16,14 @@ import {
   getNetworkPolicyDirections,
   networkPolicySelectsPods,
 } from '../../workloads/deployment/canary/network-policies.ts';
-import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
-import { findGeneratedSecretName, hasSamePodSelector, withAdditions } from '../objects/additions.ts';
 import {
-  getWorkloadPodSpec,
-  getWorkloadPodTemplate,
-  isRollingWorkloadKind,
-  workloadReadsConfig,
-} from '../objects/workloads.ts';
+  findGeneratedSecretName,
+  hasSamePodSelector,
+  hasUnlistedSecretKeys,
+  listGeneratedSecretKeys,
+  withAdditions,
+} from '../objects/additions.ts';
+import { getWorkloadPodTemplate, isRollingWorkloadKind, workloadReadsConfig } from '../objects/workloads.ts';
 import type { ResultOrFindings } from '../source.ts';
 import type { ApplicationPlan } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
@@ -102,16 +105,11 @@ const checkLatePolicy = (item: PlannedObject, changes: readonly ApplicationChang
   ];
 };
 
-/** Lists the keys of a ConfigMap or Secret without which a workload's containers do not start. */
-const listRequiredConfigKeys = (workload: KubeObject, { kind, name }: ObjectRef): readonly string[] => {
-  const { containers, initContainers } = getWorkloadPodSpec(workload);
-  return [containers, initContainers]
-    .flatMap(asRecordArray)
-    .flatMap(({ env }) => asRecordArray(env))
-    .map(({ valueFrom }) => asRecord(asRecord(valueFrom)[kind === 'Secret' ? 'secretKeyRef' : 'configMapKeyRef']))
-    .filter((reference) => reference['name'] === name && reference['optional'] !== true)
-    .map(({ key }) => String(key));
-};
+/** Lists the keys of a ConfigMap or Secret without which a workload's pods do not start. */
+const listRequiredConfigKeys = (workload: KubeObject, config: Pick<ObjectRef, 'kind' | 'name'>): readonly string[] =>
+  listRequiredConfigReferences(getWorkloadPodTemplate(workload)).find((reference) =>
+    isSameConfigMapOrSecret(reference, config),
+  )?.keys ?? [];
 
 const buildLatePrerequisiteFinding = ({ kind, metadata }: KubeObject, need: string, source: ObjectRef): Finding =>
   createFinding(
@@ -120,6 +118,28 @@ const buildLatePrerequisiteFinding = ({ kind, metadata }: KubeObject, need: stri
     `${kind} ${metadata.name} needs ${need} to start, but ${source.kind} ${source.name} cannot change before the promotion`,
     `Use two releases. First add ${need}, and keep what stable uses. Then release ${metadata.name}`,
   );
+
+/** Reports the workloads that need a generated Secret, or one of its keys, which only the promotion would add. */
+const checkLateGeneratedSecret = (
+  { ref, live, next }: Pick<PlannedObject, 'ref' | 'live' | 'next'>,
+  workloads: readonly KubeObject[],
+): readonly Finding[] => {
+  const name = findGeneratedSecretName(next);
+  if (live === null || name === null) return [];
+  const secret = { kind: 'Secret', name };
+  const readers = workloads.filter((workload) => workloadReadsConfig(workload, secret));
+  if (name !== findGeneratedSecretName(live))
+    return readers.map((reader) => buildLatePrerequisiteFinding(reader, `Secret ${name}`, ref));
+
+  const earlyKeys = listGeneratedSecretKeys(withAdditions(live, next));
+  const lateKeys = listGeneratedSecretKeys(next).filter((key) => !earlyKeys.includes(key));
+  return readers.flatMap((reader) => {
+    const keys = listRequiredConfigKeys(reader, secret).filter((key) => lateKeys.includes(key));
+    if (keys.length === 0) return [];
+    const finding = buildLatePrerequisiteFinding(reader, `the key ${keys.join(', ')}`, ref);
+    return hasUnlistedSecretKeys(live) ? downgradeToWarning(finding) : finding;
+  });
+};
 
 export const checkLatePrerequisites = ({ items, plan, canaries }: ApplicationPlan): readonly Finding[] => {
   if (canaries.length === 0) return [];
@@ -132,11 +152,7 @@ export const checkLatePrerequisites = ({ items, plan, canaries }: ApplicationPla
     (item) => item.request !== null && !isAppliedEarly(item, plan.changes),
   )) {
     if (live === null) continue;
-    const name = findGeneratedSecretName(next);
-    if (name !== null && name !== findGeneratedSecretName(live)) {
-      const readers = workloads.filter((workload) => workloadReadsConfig(workload, { kind: 'Secret', name }));
-      findings.push(...readers.map((reader) => buildLatePrerequisiteFinding(reader, `Secret ${name}`, ref)));
-    }
+    findings.push(...checkLateGeneratedSecret({ ref, live, next }, workloads));
     for (const backend of backends.filter((workload) => workloadReadsConfig(workload, ref))) {
       const keys = listRequiredConfigKeys(backend, ref).filter((key) => !(key in asRecord(live['data'])));
       if (keys.length > 0) findings.push(buildLatePrerequisiteFinding(backend, `the key ${keys.join(', ')}`, ref));
