@@ -47,7 +47,7 @@ import { createInputRedactor, type ReportingContext, reportOtherJobsRolloutToGit
 /** The spec fields that releases and control commands, such as `abort`, have in common. */
 type CommonSpec = Pick<
   Spec | ControlSpec,
-  'application' | 'namespace' | 'deployment' | 'group' | 'podLogs' | 'sources'
+  'application' | 'command' | 'namespace' | 'deployment' | 'group' | 'podLogs' | 'sources'
 > &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
 
@@ -180,14 +180,15 @@ export const describeMetricSourceNeeds = (
 /** The settings are cached, because a metrics provider keeps what pre-flight has learned about the service. */
 const createMemberSettingsLookup = (
   run: Invocation,
-  { group }: CommonSpec,
+  { command, group, deployment: firstDeployment }: CommonSpec,
   cluster: ConnectedCluster,
 ): ((deployment: string) => MemberSettings | null) => {
   const settingsByName = new Map<string, MemberSettings>();
   return (deployment) => {
     const cached = settingsByName.get(deployment);
     if (cached !== undefined) return cached;
-    const spec = getParsedSpec(loadMemberConfiguration(run, deployment));
+    const isAddedByRollback = command === 'rollback' && !(group ?? [firstDeployment]).includes(deployment);
+    const spec = getParsedSpec(loadMemberConfiguration(run, deployment, isAddedByRollback));
     if (spec === null) return null;
     const settings = {
       spec: { ...spec, ...(group && { group }) },

@@ -1,6 +1,6 @@
 import { basename, dirname, relative, sep } from 'node:path';
 import type { RawConfigText } from '../config/create-reader.ts';
-import { selectMemberConfigText } from '../config/group.ts';
+import { selectMemberConfigText, withoutInputsOfNamedDeployments } from '../config/group.ts';
 import { deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
 import type { AdapterCatalog } from '../config/release/routes.ts';
 import type { ConfigResult } from '../config/result.ts';
@@ -85,9 +85,17 @@ export const loadConfiguration = (run: Invocation): ConfigResult => {
 export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult =>
   parseConfigToSpec({ ...loadConfigText(run), hasExternalController: mode === 'followed' }, ADAPTER_CATALOG);
 
-/** Parses the configuration of one Deployment in a release of several. */
-export const loadMemberConfiguration = (run: Invocation, deployment: string): ConfigResult => {
-  const text = selectMemberConfigText(loadConfigText(run), deployment);
+/** Parses the configuration of one Deployment in a release of several. A rollback can add one that the step omits. */
+export const loadMemberConfiguration = (
+  run: Invocation,
+  deployment: string,
+  isAddedByRollback: boolean,
+): ConfigResult => {
+  const stepText = loadConfigText(run);
+  const text = selectMemberConfigText(
+    isAddedByRollback ? withoutInputsOfNamedDeployments(stepText) : stepText,
+    deployment,
+  );
   // `sweep` may have `namespace: *`, which cannot be combined with a Deployment.
   const namespace = text.inputs['namespace']?.replace('*', '') ?? '';
   return parseConfigToSpec({ ...text, inputs: { ...text.inputs, namespace } }, ADAPTER_CATALOG);

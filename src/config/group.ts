@@ -32,6 +32,30 @@ export const selectMemberConfigText = (text: RawConfigText, deployment: string):
   isGroupMember: true,
 });
 
+/** These inputs name the objects or the URLs of one Deployment. */
+const DEPLOYMENT_SPECIFIC_INPUTS: readonly InputName[] = [
+  'route',
+  'service',
+  'checks',
+  'load',
+  'load-headers',
+  'load-url',
+  'preview',
+];
+
+/**
+ * A rollback also covers the Deployments that were released together with the ones that it names. The step's `route`
+ * and similar inputs were not written for those, unless `route` is one of the kinds that name no object.
+ */
+export const withoutInputsOfNamedDeployments = (text: RawConfigText): RawConfigText => {
+  const isShared = (name: string, value: string): boolean =>
+    name === 'route'
+      ? ['replicas', 'selector'].includes(value.trim())
+      : !DEPLOYMENT_SPECIFIC_INPUTS.some((input) => input === name);
+  const inputs = Object.entries(text.inputs).filter(([name, value]) => isShared(name, value ?? ''));
+  return { ...text, inputs: Object.fromEntries(inputs) };
+};
+
 const createSilentReader = (text: RawConfigText): ConfigReader =>
   createConfigReader(text, { issues: [], warnings: [] });
 

@@ -54,7 +54,7 @@ describe.each(TEAM_TOOLS)('several Deployments with %s', (tool) => {
         const objects = buildGroupRelease('2', versions);
         await team.deploy(objects);
 
-        const rollback = await team.deploy(objects, { command: 'rollback', deployment: 'api' });
+        const rollback = await team.deploy(objects, { command: 'rollback', deployment: 'api', route: 'httproute/api' });
         expectStatus(rollback, 'promoted', 'completed', 0);
         expect(rollback.result.services).toHaveLength(3);
         expectGroupOnVersion(team, '1');
@@ -280,4 +280,14 @@ test('a rollback does not overwrite a later hotfix of another service', () =>
       'api',
     );
     expect(team.readTags(...GROUP_SERVICES)).toEqual(['2', '3', '2']);
+  }));
+
+test('a rollback gives a canary to a named Deployment that the release had updated without one', () =>
+  inGroupShop('apply', async (team) => {
+    await team.deploy(buildGroupRelease('2'), { deployment: 'web' });
+    const rollback = await team.release({ command: 'rollback' });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(rollback.result.services).toHaveLength(3);
+    expectGroupOnVersion(team, '1');
   }));

@@ -37,8 +37,8 @@ export const isRolledBackWithStable = ({ spec, stable }: PlanningContext, live: 
 
 /** An `image` input is assumed to be new until the pre-flight checks have compared it. */
 const hasNewPodVersion = ({ via, undoes }: DesiredRelease, { live, item }: NamedDeployment): boolean => {
-  if (undoes !== undefined) return hadCanaryInRelease(live, undoes);
-  if (item === undefined) return via === 'followers';
+  if (undoes !== undefined && hadCanaryInRelease(live, undoes)) return true;
+  if (item === undefined) return via === 'followers' && undoes === undefined;
   return computePodTemplateDigest(item.live) !== computePodTemplateDigest(item.next);
 };
 
