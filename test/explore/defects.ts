@@ -5,6 +5,8 @@ export interface Defect {
   /** The text to replace, which must occur exactly once in the file. */
   readonly find: string;
   readonly put: string;
+  /** Set if only a release of two services can show the defect. */
+  readonly needsSecondService?: true;
 }
 
 /**
@@ -23,6 +25,7 @@ export const DEFECTS: readonly Defect[] = [
     file: 'src/rollout/machine/group/transitions.ts',
     find: 'if (hasChanged(followers)) return followers;',
     put: '',
+    needsSecondService: true,
   },
   {
     name: 'followers are left behind',

@@ -10,6 +10,7 @@ Each release is checked against the invariants. A schedule that violates one is 
   --count N        the number of releases (80, about a minute)
   --seed N         run one release, and print its timeline and logs
   --schedule JSON  run one schedule that a finding printed, and print its timeline and logs
+  --several        run only the seeds that release two services in one step
   --each           print a line for every release, with a hash of its trace
   --defects        plant each known defect in turn; each must be found within --count releases (200)
   --only WORDS     plant only the defects whose name contains WORDS
@@ -24,6 +25,7 @@ export interface ExploreOptions {
   readonly count: number | null;
   readonly seed: number | null;
   readonly schedule: string | null;
+  readonly several: boolean;
   readonly each: boolean;
   readonly defects: boolean;
   readonly only: string;
@@ -50,17 +52,18 @@ export const parseExploreOptions = (args: readonly string[]): ExploreOptions => 
       schedule: text,
       only: text,
       workers: text,
+      several: flag,
       each: flag,
       defects: flag,
       help: flag,
     },
   });
-  const { schedule = null, only = '', each, defects, help } = values;
+  const { schedule = null, only = '', several, each, defects, help } = values;
   return {
     from: parsePositiveIntegerFlag('from', values.from) ?? 1,
     count: parsePositiveIntegerFlag('count', values.count),
     seed: parsePositiveIntegerFlag('seed', values.seed),
     workers: parsePositiveIntegerFlag('workers', values.workers) ?? CPU_COUNT,
-    ...{ schedule, only, each, defects, help },
+    ...{ schedule, only, several, each, defects, help },
   };
 };

@@ -16,8 +16,13 @@ const LOG_LINES = 25;
 
 const printLines = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join('\n')}\n`);
 
-const listSeeds = (from: number, count: number): readonly number[] =>
-  Array.from({ length: count }, (_, index) => from + index);
+/** Few seeds draw a second service, so a search that needs one skips the others. */
+const listSeeds = (from: number, count: number, needsSecondService: boolean): readonly number[] => {
+  const seeds: number[] = [];
+  for (let seed = from; seeds.length < count; seed += 1)
+    if (!needsSecondService || drawSchedule(seed).shape.hasSecondService) seeds.push(seed);
+  return seeds;
+};
 
 const formatViolations = ({ violations }: ScheduleResult): readonly string[] =>
   violations.map(({ description, observed }) => `  ✗ ${description}: ${observed}`);
@@ -39,8 +44,8 @@ const formatShrunkFinding = (
 ];
 
 /** Runs many random releases, and reports each violated invariant once. */
-const exploreSeeds = async ({ from, count, each, workers }: ExploreOptions): Promise<number> => {
-  const seeds = listSeeds(from, count ?? 80);
+const exploreSeeds = async ({ from, count, several, each, workers }: ExploreOptions): Promise<number> => {
+  const seeds = listSeeds(from, count ?? 80, several);
   const violationCounts = new Map<string, number>();
   await runOnWorkers(workers, seeds, async (worker, seed) => {
     const runSchedule = (schedule: Schedule): Promise<ScheduleResult> => worker.ask({ source: PROGRAM_PATH, schedule });
@@ -114,11 +119,12 @@ const searchSeedsForDefect = async (
 
 /** Checks that the invariants are strong enough. Each planted defect must violate one of them. */
 const verifyDefectsAreDetected = async ({ from, count, only, workers }: ExploreOptions): Promise<number> => {
-  const seeds = listSeeds(from, count ?? 200);
+  const releaseCount = count ?? 200;
   const selectedDefects = DEFECTS.filter(({ name }) => name.includes(only));
   const missed: string[] = [];
   printLines('| defect | file | releases until found | violated invariant |', '| :- | :- | -: | :- |');
   await runOnWorkers(workers, selectedDefects, async (worker, defect) => {
+    const seeds = listSeeds(from, releaseCount, defect.needsSecondService === true);
     const detection = await searchSeedsForDefect(worker, defect, seeds);
     if (detection === null) missed.push(defect.name);
     printLines(
@@ -127,7 +133,7 @@ const verifyDefectsAreDetected = async ({ from, count, only, workers }: ExploreO
   });
   printLines(
     '',
-    `${selectedDefects.length - missed.length} of ${selectedDefects.length} planted defects found within ${seeds.length} releases each`,
+    `${selectedDefects.length - missed.length} of ${selectedDefects.length} planted defects found within ${releaseCount} releases each`,
   );
   return missed.length === 0 ? 0 : 1;
 };
