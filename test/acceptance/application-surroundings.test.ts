@@ -51,6 +51,32 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
     }),
   );
 
+  test('a rollback restores a rule that the release replaced', () =>
+    inTeam({ tool, inputs, installed: [buildEgressPolicy('db'), ...buildRoutedService('web', '1')] }, async (team) => {
+      const before = readPolicyText(team, 'web');
+      const objects = [buildEgressPolicy('cache'), ...buildRoutedService('web', '2')];
+      await team.deploy(objects);
+
+      expectStatus(await team.deploy(objects, { command: 'rollback' }), 'promoted', 'completed', 0);
+      expect([readPolicyText(team, 'web'), ...team.readTags('web')]).toEqual([before, '1']);
+      expectTeamCleanedUp(team);
+    }));
+
+  test('the next attempt adopts a new policy that an aborted one left', () =>
+    inTeam({ tool, inputs, installed: buildRoutedService('web', '1') }, async (team) => {
+      const objects = [
+        buildPolicy('cache', { ...selectApp('cache'), ingress: [{}] }),
+        ...buildRoutedService('web', '2'),
+      ];
+      await team.deploy(objects, { until: '50' });
+      await runCommandJob(team, 'abort');
+
+      expectStatus(await team.deploy(objects), 'promoted', 'completed', 0);
+      expect(JSON.stringify(team.cluster.list('networking.k8s.io/v1', 'NetworkPolicy', 'shop'))).not.toContain(
+        'created-by',
+      );
+    }));
+
   test('a new policy comes first only if it blocks no running pod', () =>
     inTeam({ tool, inputs, installed: buildRoutedService('web', '1') }, async (team) => {
       const policies = [

@@ -1,13 +1,13 @@
 // A canary may need a Role's new rule or an ExternalSecret's new key. Stable still needs what the release removes or
 // changes. So before the canary, such an object gets only the release's additions.
 
-import { computeShortHash } from '../../kube/objects/fencing-tokens.ts';
+import { ANNOTATION_PREFIX, computeShortHash } from '../../kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import type { UnknownRecord } from '../../util/shape.ts';
 import { asRecord, asString, isRecord, toCanonicalJson } from '../../util/shape.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
-import { withSpecFields } from './apply.ts';
+import { getObjectAnnotation, withoutAnnotationKeys, withSpecFields } from './apply.ts';
 import { withValueAtPath } from './workloads.ts';
 
 /** A list or map whose new entries cannot take anything away from stable. */
@@ -121,6 +121,18 @@ export const withoutEntries = (live: KubeObject, ids: readonly string[]): KubeOb
       reduced = withEntries(reduced, field, kept, Array.isArray(readFieldValue(live, field)));
   }
   return reduced;
+};
+
+/** This annotation identifies the entries that a rollout added, so that a job without the files can remove them. */
+export const ADDED_ENTRIES_ANNOTATION = `${ANNOTATION_PREFIX}added-entries`;
+
+export const readAddedEntryIds = (live: KubeObject): readonly string[] =>
+  getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION)?.split(' ') ?? [];
+
+/** Returns the object as it was before a rollout added entries to it. */
+export const withoutAddedEntries = (live: KubeObject): KubeObject => {
+  if (getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION) === undefined) return live;
+  return withoutAnnotationKeys(withoutEntries(live, readAddedEntryIds(live)), [ADDED_ENTRIES_ANNOTATION]);
 };
 
 /** Returns the name of the Secret that a controller creates from a Certificate, ExternalSecret or SealedSecret. */

@@ -179,7 +179,7 @@ export const compareReleaseObjectsWithCluster = async (
   if (dryRun.findings.length > 0) return problem(dryRun.findings);
   const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
   if (conflicts.length > 0) return problem(conflicts);
-  const permissivePolicies = await findPermissiveNewPolicies(planning, dryRun.items);
+  const permissivePolicies = await findPermissiveNewPolicies(planning, desiredRelease, dryRun.items);
   if (!permissivePolicies.ok) return permissivePolicies;
   return ok({
     permissivePolicies: permissivePolicies.value,

@@ -27,7 +27,7 @@ import { getWorkloadPodTemplate, isRollingWorkloadKind, workloadReadsConfig } fr
 import type { ResultOrFindings } from '../source.ts';
 import type { ApplicationPlan } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
-import type { PlanningContext } from './planning.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { listLiveObjects } from './planning.ts';
 
 const isNetworkPolicy = ({ ref }: PlannedObject): boolean =>
@@ -39,10 +39,12 @@ const isNetworkPolicy = ({ ref }: PlannedObject): boolean =>
  */
 export const findPermissiveNewPolicies = async (
   planning: PlanningContext,
+  { isLeftOver }: Pick<DesiredRelease, 'isLeftOver'>,
   items: readonly PlannedObject[],
 ): Promise<ResultOrFindings<readonly PlannedObject[]>> => {
+  const isNew = ({ live }: PlannedObject): boolean => live === null || isLeftOver?.(live) === true;
   const candidates = items.filter(
-    (item) => isNetworkPolicy(item) && item.live === null && item.ref.namespace === planning.namespace,
+    (item) => isNetworkPolicy(item) && isNew(item) && item.ref.namespace === planning.namespace,
   );
   if (candidates.length === 0) return ok([]);
   const [pods, policies] = await Promise.all([

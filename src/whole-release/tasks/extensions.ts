@@ -1,17 +1,18 @@
 // Gives an existing object the release's additions before the canary starts, and takes them back after a rollback.
 
-import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import { createObjectRef, SECRET } from '../../kube/objects/objects.ts';
 import { asRecord } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { ok } from '../../util/units.ts';
 import {
+  ADDED_ENTRIES_ANNOTATION,
   findGeneratedSecretName,
   listAdditiveEntryIds,
   listGeneratedSecretKeys,
+  readAddedEntryIds,
   withAdditions,
-  withoutEntries,
+  withoutAddedEntries,
 } from '../objects/additions.ts';
 import {
   buildMergePatchRequest,
@@ -21,7 +22,7 @@ import {
 } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { isEveryStableOnOldVersion } from './early-objects.ts';
-import { loadReleaseObject } from './release-files.ts';
+import { createDesiredManifestLookup } from './objects.ts';
 import type { Task, TaskContext, TaskResult } from './task.ts';
 import {
   buildTaskKey,
@@ -33,18 +34,14 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-/** This annotation identifies the entries that a rollout added, so that a job without the files can remove them. */
-const ADDED_ENTRIES_ANNOTATION = `${ANNOTATION_PREFIX}added-entries`;
-
-const readAddedEntryIds = (live: KubeObject): readonly string[] =>
-  getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION)?.split(' ') ?? [];
-
 const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
-  const desired = await loadReleaseObject(context, ref);
-  if (!desired.ok) return desired.problem;
+  const getDesiredObject = await createDesiredManifestLookup(context, ref);
+  if (!getDesiredObject.ok) return getDesiredObject.problem;
   const buildPatch = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
-    const trial = live && buildMergePatchRequest(ref, live, withAdditions(live, desired.value), false);
-    if (live === null || trial === null) return null;
+    const desired = getDesiredObject.value(live);
+    if (live === null || desired === null) return null;
+    const trial = buildMergePatchRequest(ref, live, withAdditions(live, desired), false);
+    if (trial === null) return null;
     // Entries can only be compared once they have the API server's defaults.
     const options = { dryRun: true, signal: createApiTimeoutSignal() };
     const defaulted = await context.application.cluster.send({ ...trial, isLenient: true }, options);
@@ -107,8 +104,10 @@ export const buildEndExtensionTask = (context: TaskContext, ref: ObjectRef, isRo
     if (!isOldVersion.ok) return isOldVersion.problem;
     return writeWithConflictRetry(context, ref, (live) => {
       if (live === null || getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION) === undefined) return null;
-      const next = isOldVersion.value ? withoutEntries(live, readAddedEntryIds(live)) : live;
-      return buildMergePatchRequest(ref, live, withoutAnnotationKeys(next, [ADDED_ENTRIES_ANNOTATION]));
+      const next = isOldVersion.value
+        ? withoutAddedEntries(live)
+        : withoutAnnotationKeys(live, [ADDED_ENTRIES_ANNOTATION]);
+      return buildMergePatchRequest(ref, live, next);
     });
   },
 });

@@ -9,6 +9,7 @@ import {
 import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
 import { toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok } from '../../util/units.ts';
+import { withoutAddedEntries } from '../objects/additions.ts';
 import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
@@ -91,7 +92,7 @@ export const buildApplyRequest = (
   if (buildMergePatchRequest(ref, live, next) === null) return null;
   const stableNames = [stable.name, ...members.map(({ target }) => target.deployment)];
   const isStable = ref.kind === stable.kind && stableNames.includes(ref.name);
-  const previous = readLastAppliedConfig(live) ?? (isStable ? null : withoutServerSetFields(live));
+  const previous = readLastAppliedConfig(live) ?? (isStable ? null : withoutServerSetFields(withoutAddedEntries(live)));
   return buildMergePatchRequest(
     ref,
     live,

@@ -10,7 +10,7 @@ interface ListedObject {
   readonly involvedObject?: { readonly name: string };
 }
 
-const KINDS = 'configmaps,secrets,services,deployments,jobs,leases,httproutes';
+const KINDS = 'configmaps,secrets,services,deployments,jobs,leases,httproutes,roles';
 /** Helm's history is compared through Helm. The key for `command: rollback` is meant to stay. */
 const IGNORED_OBJECTS = /^sh\.helm\.release\.|^web-rollback-key$/;
 const SERVER_SET_FIELDS = /\.(?:status|clusterIPs?|uid|resourceVersion|creationTimestamp|generation)$|controller-uid$/;

@@ -34,5 +34,6 @@ export const drawChartValues = (seed: string, tag: string, services: readonly st
     keys: { MAIL: 'made-up', ...drawMap('PAYMENT', 'SEARCH') },
     cacheSelector: { app: 'cache', ...drawMap('shard', 'zone') },
     hooks: pickSome('backup', 'migrate').map(drawHook),
+    readableResources: ['pods', ...pickSome('configmaps', 'services')],
   };
 };

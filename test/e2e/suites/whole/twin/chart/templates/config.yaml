@@ -12,3 +12,9 @@ kind: ConfigMap
 metadata: { name: {{ $name }} }
 data: {{ toJson $data }}
 {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: reader }
+rules:
+  - { apiGroups: [""], resources: {{ toJson .Values.readableResources }}, verbs: [get] }
