@@ -26,12 +26,17 @@ import {
  */
 const PLACEHOLDER_IMAGE = 'app:next';
 
-const readConfigForRbac = ({ run }: CliContext): Result<SpecWithSettings, StopReason> => {
-  const { values } = run.inputs;
-  let config = loadConfiguration(withInputValues(run, { command: 'plan' }));
-  if (config.kind !== 'release' && !('image' in values) && !('manifest' in values))
-    config = loadConfiguration(withInputValues(run, { command: 'plan', image: PLACEHOLDER_IMAGE }));
-  return config.kind === 'release' ? ok(config) : problem(buildInvalidConfigRejection(listConfigErrors(config)));
+const readConfigForRbac = (cli: CliContext): Result<SpecWithSettings & Pick<CliContext, 'run'>, StopReason> => {
+  const { values } = cli.run.inputs;
+  let run = withInputValues(cli.run, { command: 'plan' });
+  let config = loadConfiguration(run);
+  if (config.kind !== 'release' && !('image' in values) && !('manifest' in values)) {
+    run = withInputValues(run, { image: PLACEHOLDER_IMAGE });
+    config = loadConfiguration(run);
+  }
+  return config.kind === 'release'
+    ? ok({ ...config, run })
+    : problem(buildInvalidConfigRejection(listConfigErrors(config)));
 };
 
 const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io', 'metrics.k8s.io'];
@@ -89,11 +94,11 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
 const printRbac = async (cli: CliContext): Promise<number> => {
   const config = readConfigForRbac(cli);
   if (!config.ok) return printWhySubcommandStopped(cli, config.problem);
-  const { spec, settings } = config.value;
+  const { spec, settings, run } = config.value;
   const cluster =
     cli.options['offline'] === true ? createOfflineCluster(spec) : await connectAndProbeCluster(cli, settings);
   if (!cluster.ok) return printWhySubcommandStopped(cli, cluster.problem);
-  const yaml = await buildRbacFileYaml(await buildCliPreflightInput(cli, config.value, cluster.value));
+  const yaml = await buildRbacFileYaml(await buildCliPreflightInput({ ...cli, run }, config.value, cluster.value));
   if (cli.run.cancelled.aborted) return EXIT_CODES.interrupted;
   cli.terminal.out(yaml.trimEnd());
   return EXIT_CODES.ok;

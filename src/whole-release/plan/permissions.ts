@@ -19,7 +19,7 @@ import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
 import { VOLUME_CLAIM } from '../tasks/delete.ts';
 import { buildObjectPermission, createObjectRefResolver, type PlannedObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { PRUNED_KINDS } from './prune.ts';
+import { listKindsSearchedByPrune, PRUNED_KINDS } from './prune.ts';
 
 type NamespacedKind = ResourceKind & { readonly namespace?: string };
 
@@ -183,6 +183,16 @@ export const listPermissionsForPlannedChanges = (
   for (const { ref } of migrations) {
     permissions.push(buildObjectPermission(ref, ['get', 'create', 'patch', 'delete']));
     if (isJobKind(ref)) permissions.push(buildObjectPermission({ ...POD, namespace: ref.namespace }, ['list']));
+  }
+  if (
+    desiredRelease.via === 'apply' &&
+    desiredRelease.undoes === undefined &&
+    planning.application.spec?.prune != null
+  ) {
+    for (const type of listKindsSearchedByPrune(refs, planning.namespace))
+      permissions.push(
+        buildKindPermission({ ...type, namespace: planning.namespace }, ['list'], 'find objects to `prune`'),
+      );
   }
   if (desiredRelease.via === 'apply') permissions.push(ROLLBACK_KEY_PERMISSION);
   if ((desiredRelease.via === 'apply' && deleted.length > 0) || migrations.some(({ ref }) => mayOwnVolumeClaims(ref)))

@@ -100,9 +100,23 @@ const buildKeptConfigFinding = ({ kind, name }: ConfigName): Finding =>
   );
 
 /**
- * Finds the objects to prune in the release's namespace. The search also covers kinds that are in the manifests but
- * that kubectl would not prune. Obsolete objects of those kinds are kept, and reported in a warning.
+ * The search also covers kinds that are in the manifests but that kubectl would not prune. Obsolete objects of those
+ * kinds are kept, and reported in a warning.
  */
+export const listKindsSearchedByPrune = (
+  releasedRefs: readonly ObjectRef[],
+  namespace: string,
+): readonly ResourceKind[] => {
+  const namespacedRefs = releasedRefs.filter(
+    (ref) => ref.namespace === namespace && ref.kind !== 'PersistentVolumeClaim',
+  );
+  const kinds = new Map<string, ResourceKind>();
+  for (const { apiVersion, kind, plural } of [...PRUNED_KINDS, ...namespacedRefs])
+    kinds.set(`${apiVersion}/${kind}`, { apiVersion, kind, plural });
+  return [...kinds.values()];
+};
+
+/** Finds the objects to prune in the release's namespace. */
 export const planPruning = async (
   { application, namespace, signal }: PlanningContext,
   releasedRefs: readonly ObjectRef[],
@@ -111,16 +125,8 @@ export const planPruning = async (
   const { cluster, spec } = application;
   const selector = spec?.prune ?? null;
   if (selector === null) return ok({ deleted: [], warnings: [] });
-  const namespacedRefs = releasedRefs.filter(
-    (ref) => ref.namespace === namespace && ref.kind !== 'PersistentVolumeClaim',
-  );
-  const types = new Map(
-    [...PRUNED_KINDS, ...namespacedRefs].map(({ apiVersion, kind, plural }) => [
-      `${apiVersion}/${kind}`,
-      { apiVersion, kind, plural },
-    ]),
-  );
-  const lists = await mapInBatches([...types.values()], async (type) => ({
+  const namespacedRefs = releasedRefs.filter((ref) => ref.namespace === namespace);
+  const lists = await mapInBatches(listKindsSearchedByPrune(releasedRefs, namespace), async (type) => ({
     type,
     answer: await cluster.list(createListRef(type, namespace, selector), signal),
   }));

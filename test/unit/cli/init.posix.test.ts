@@ -8,6 +8,7 @@ import type { Shop } from '../../acceptance/shop.ts';
 import { isAllowedByRbac } from '../../sandbox/cluster/access.ts';
 import { listGrantedRules, readYamlObjects } from '../../sandbox/examples/folder.ts';
 import { runWorkflow } from '../../sandbox/examples/jobs.ts';
+import { buildRoutedService } from '../../sandbox/manifests.ts';
 import { servePodApp } from '../../sandbox/pod-app.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { CLI_CHECKOUT_PATH, type FinishedProcess, type Laptop, runOnLaptop, withLaptopAndCluster } from './laptop.ts';
@@ -258,6 +259,21 @@ describe('rbac', () => {
         createPolicies: false,
         otherRoute: false,
       });
+    }),
+  );
+
+  test(
+    'rbac covers the route of each of several Deployments',
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const { cli, cwd } = openRepository(laptop);
+      const items = ['web', 'api'].flatMap((name) => buildRoutedService(name, '1'));
+      shop.cluster.apply(items);
+      writeFileSync(join(cwd, 'app.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+
+      const { code, stdout, stderr } = await cli('rbac web,api -n shop --apply app.json');
+
+      expect(code, stderr).toBe(0);
+      expect(isGrantedByRbacYaml(stdout, 'patch', 'gateway.networking.k8s.io', 'httproutes')).toBe(true);
     }),
   );
 
