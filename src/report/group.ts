@@ -52,19 +52,20 @@ const renderGroupTable = (rows: readonly GroupRow[], extraColumns: readonly Tabl
   );
 };
 
-const describeEndedMember = (member: Rollout, verb: string): InlineText => {
+const describeEndedMember = (member: Rollout, verb: string, members: readonly Rollout[]): InlineText => {
   const { reason } = member;
+  if (members.some((other) => other.reason?.isReleaseWide)) return inlineText`⏹️ ${verb}, as the release failed`;
   if (reason?.deployment !== undefined) return inlineText`⏹️ ${verb} because of ${inlineCode(reason.deployment)}`;
   return inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}: ${messageToInlineText(reason?.text ?? '')}`;
 };
 
-const describeMemberStatus = (member: Rollout): InlineText => {
+const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {
   const { phase, undoes, waits } = member;
   const weight = `canary at ${formatWeight(getLastKnownCanaryWeight(member) ?? 0)}`;
   if (phase === 'promoted') return inlineText`🟢 promoted${formatNotAnalysedSuffix(member)}`;
-  if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back');
-  if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`);
-  if (phase === 'rolling-back' || undoes) return describeEndedMember(member, 'rolling back');
+  if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back', members);
+  if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`, members);
+  if (phase === 'rolling-back' || undoes) return describeEndedMember(member, 'rolling back', members);
   if (member.paused !== null) return inlineText`🟠 ${weight}, paused`;
   const wait = findMostUrgentWait(waits);
   if (wait === null) return inlineText`🟡 ${weight}`;
@@ -76,7 +77,7 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
   if (members === undefined) return null;
   const rows = listNamedDeployments(plan.target).map((deployment) => {
     const member = findMemberByName(members, deployment);
-    return { deployment, plan: member?.plan, status: member ? describeMemberStatus(member) : NO_CANARY_TEXT };
+    return { deployment, plan: member?.plan, status: member ? describeMemberStatus(member, members) : NO_CANARY_TEXT };
   });
   const errorsColumn: TableColumn<GroupRow> = {
     title: 'Canary errors',

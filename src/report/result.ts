@@ -108,7 +108,7 @@ export const getOutcomeReason = (outcome: RunOutcome): Reason => {
   if (outcome.kind !== 'finished') return outcome.reason;
   const { phase, reason, plan, members = [] } = outcome.rollout;
   const { deployment } = plan.target;
-  if (reason !== null && members.some((member) => member.reason?.deployment === deployment))
+  if (reason !== null && members.some(({ reason }) => reason?.deployment === deployment && !reason.isReleaseWide))
     return { ...reason, text: prefixWithDeployment(reason.text, deployment) };
   if (reason !== null) return reason;
   if (phase === 'left') return { code: 'paused', text: REASONS.paused, metric: null };

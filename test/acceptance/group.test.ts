@@ -118,7 +118,10 @@ describe.each(TEAM_TOOLS)('several Deployments with %s', (tool) => {
       expect(second.code).toBe(1);
       expectFinding(second, 'released-without-canary', 'error');
       expect((await team.deploy(objects, { deployment: 'api', allow: 'released-without-canary' })).code).toBe(0);
-      expectStatus(await team.deploy(objects), 'unchanged', 'already-running', 0);
+
+      const merged = await team.deploy(objects);
+      expectStatus(merged, 'unchanged', 'already-running', 0);
+      expectFinding(merged, 'released-without-canary', 'warning', 'Deployment api');
     }));
 });
 
@@ -290,4 +293,20 @@ test('a rollback gives a canary to a named Deployment that the release had updat
     expectStatus(rollback, 'promoted', 'completed', 0);
     expect(rollback.result.services).toHaveLength(3);
     expectGroupOnVersion(team, '1');
+  }));
+
+test('blames no service for a failed migration', () =>
+  inGroupShop('apply', async (team) => {
+    const release = await team.deploy(buildGroupRelease('2', { migrate: 'broken-migration' }));
+
+    expectStatus(release, 'rolled-back', 'migration-failed', 1);
+    expect(release.outputs['reason']).not.toMatch(/^web: /);
+    expect(release.summary).not.toContain('because of');
+  }));
+
+test("the plan's Role can list the kinds that `prune` searches", () =>
+  inGroupShop('apply', async (team) => {
+    const plan = await team.deploy(buildGroupRelease('2'), { command: 'plan', prune: 'part=shop' });
+
+    expect(plan.summary).toContain('resources: ["statefulsets"], verbs: [list]');
   }));

@@ -122,15 +122,17 @@ export const checkReleasedByOtherStep = (
   const named = listNamedDeployments(spec);
   const releasedWith = deployments
     .filter((other) => isListedVersion(live, readReleaseRecord(other)?.untested))
-    .map(({ metadata }) => metadata.name)
-    .filter((name) => !named.includes(name));
+    .map(({ metadata }) => metadata.name);
   if (releasedWith.length === 0) return [];
   const message = `Deployment ${ref.name} already runs this version, but it never had a canary. The step for ${releasedWith.join(', ')} released it to all users`;
-  const advice = `Check ${ref.name} now. Then replace both steps with one that has \`deployment: ${[...releasedWith, ...named].join(', ')}\``;
+  const unnamed = releasedWith.filter((name) => !named.includes(name));
+  let advice = `Check ${ref.name} now`;
+  if (unnamed.length > 0)
+    advice += `. Then replace both steps with one that has \`deployment: ${[...unnamed, ...named].join(', ')}\``;
   const finding = createFinding('released-without-canary', 'deployment', message, advice, {
     allow: `Deployment/${ref.name}`,
   });
-  // A step with changes of its own must still be able to release them.
+  // A step that names both is already corrected, and one with changes of its own must still be able to release them.
   const isRepeat = !hasChanges || deployments.some((other) => readReleaseRecord(other)?.digest === plan.digest);
-  return [isRepeat ? finding : downgradeToWarning(finding)];
+  return [isRepeat && unnamed.length > 0 ? finding : downgradeToWarning(finding)];
 };

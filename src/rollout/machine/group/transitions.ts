@@ -28,9 +28,17 @@ interface Proposal {
 const isGoingBack = ({ phase, undoes, committedAt }: Rollout): boolean =>
   phase === 'rolling-back' || phase === 'rolled-back' || undoes || (phase === 'halted' && committedAt === null);
 
-const buildReasonForOtherMembers = ({ reason, plan }: Rollout): Reason => {
+/** True if a task of the whole release has failed. A promotion fails and is undone at once only by such a task. */
+const hasReleaseTaskFailed = ({ reason, undoes }: Rollout): boolean =>
+  reason?.code === 'migration-failed' ||
+  reason?.code === 'release-incomplete' ||
+  (undoes && reason?.code === 'promote-failed');
+
+const buildReasonForOtherMembers = (failed: Rollout): Reason => {
+  const { reason } = failed;
   if (reason?.deployment !== undefined) return reason;
-  const { deployment } = plan.target;
+  const { deployment } = failed.plan.target;
+  if (reason !== null && hasReleaseTaskFailed(failed)) return { ...reason, deployment, isReleaseWide: true };
   const text = prefixWithDeployment(reason?.text ?? 'The rollout stopped', deployment);
   return { code: reason?.code ?? 'internal-error', text, metric: null, deployment };
 };
