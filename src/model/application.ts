@@ -191,6 +191,8 @@ export const applicationSchema = z.object({
   previousBuilds: z.array(imagePinSchema).exactOptional(),
   /** In a rollback, the builds that are released in place of moving tags. */
   pins: z.array(imagePinSchema).exactOptional(),
+  /** True if an `apply` release changes no object and only runs Jobs. A rollback then undoes the release before it. */
+  runsOnlyJobs: flagSchema,
   /** True if this release creates stable, or retries a first release that did not complete. */
   isFirst: flagSchema,
   /** The Helm release. Unset if the application is not released with `helm`. */
@@ -289,6 +291,8 @@ export const releaseRecordSchema = z.object({
     staleReaders: true,
     previousBuilds: true,
   }).shape,
+  /** The digest of a later release that only ran Jobs. */
+  jobsDigest: textSchema.exactOptional(),
   /** The digest of stable's pod template. Unset while stable is still being created. */
   template: textSchema.exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),

@@ -78,6 +78,8 @@ export const applyWithoutCanary = async (
     reason = await runReleaseTasksUntilDone(context, 'promote', options, giveUpAt);
     if (reason === null) {
       reason = await runReleaseTasksUntilDone(context, 'finish', options, giveUpAt);
+      // `migration-failed` would say that nothing was released, but this Job ran last.
+      if (reason?.code === 'migration-failed') reason = { ...reason, code: 'release-incomplete' };
     } else if (reason.code !== 'lock-lost') {
       // Records the failure, so that the next release does not use a failed first install as its stable baseline.
       await buildWriteReleaseRecordTask(context, false).run(0);

@@ -1,9 +1,11 @@
 // Tests that `command: rollback` undoes a release made with `apply`, or fails.
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { buildHookJobManifest, buildRoutedService } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
 import { expectStatus } from './rollout-control.ts';
 import { GOOD_IMAGE } from './shop.ts';
+import { inTeam } from './team.ts';
 import { inWholeReleaseShop, readSettingsVersion, type WholeReleaseShop } from './whole-release-shop.ts';
 
 const rollBack = (shop: WholeReleaseShop) => shop.release({ command: 'rollback', image: '' });
@@ -63,3 +65,33 @@ test('rolls back a release that changed only a ConfigMap, without a warning abou
     expect(readSettingsVersion(shop)).toBe('1.4.2');
     expect(rollback.result.warnings.join()).not.toContain('Deployment checkout');
   }));
+
+const WEB = { deployment: 'web' };
+
+test('rolls back a release whose failed `PostSync` Job a second run has fixed', () =>
+  inTeam({ tool: 'apply', inputs: WEB, installed: buildRoutedService('web', '1') }, async (team) => {
+    const build = (jobTag: string) => {
+      const job = buildHookJobManifest('announce', jobTag);
+      const metadata = { ...job.metadata, annotations: { 'argocd.argoproj.io/hook': 'PostSync' } };
+      return [...buildRoutedService('web', '2'), { ...job, metadata }];
+    };
+    expectStatus(await team.deploy(build('broken-migration')), 'halted', 'release-incomplete', 1);
+    expectStatus(await team.deploy(build('broken-migration')), 'halted', 'release-incomplete', 1);
+    expectStatus(await team.deploy(build('fixed')), 'promoted', 'completed', 0);
+    expectStatus(await team.deploy(build('fixed')), 'unchanged', 'already-running', 0);
+
+    expectStatus(await team.release({ command: 'rollback' }), 'promoted', 'completed', 0);
+    expect(team.readTags('web')).toEqual(['1']);
+  }));
+
+test('the next release removes a variable that a rollback restored from the ReplicaSet alone', () => {
+  const others = buildRoutedService('web', '1', { container: { env: [{ name: 'SKIP_AUTH', value: 'true' }] } });
+  return inTeam({ tool: 'apply', inputs: WEB, installed: [], others }, async (team) => {
+    await team.deploy(buildRoutedService('web', '2'));
+    expectStatus(await team.release({ command: 'rollback' }), 'promoted', 'completed', 0);
+    expect(JSON.stringify(team.object('Deployment', 'web').spec)).toContain('SKIP_AUTH');
+
+    expectStatus(await team.deploy(buildRoutedService('web', '3')), 'promoted', 'completed', 0);
+    expect(JSON.stringify(team.object('Deployment', 'web').spec)).not.toContain('SKIP_AUTH');
+  });
+});

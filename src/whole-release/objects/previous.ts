@@ -95,3 +95,7 @@ export const withPreviousVersionAnnotation = (
     Buffer.byteLength(Object.entries(withRecord.metadata.annotations ?? {}).join()) < MAX_ANNOTATION_BYTES;
   return fitsAnnotationLimit ? withRecord : withoutRecord;
 };
+
+/** True for the saved version of a stable that had no last-applied configuration. Only its ReplicaSet has the old version. */
+export const wasSavedWithoutTemplate = ({ kind, spec }: KubeObject): boolean =>
+  kind === 'Deployment' && asRecord(spec)['template'] === null;

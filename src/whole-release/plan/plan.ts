@@ -119,11 +119,16 @@ const buildReleasePlanFromClusterDiff = (
   const extensions = listExtensions(items, changes);
   const { keptConfig = [] } = deletions;
   const keyOwner = desiredRelease.keyOwner ?? (spec.group && stable?.metadata.name);
+  const record = readReleaseRecord(stable);
+  const changesNoObject =
+    items.every(({ request }) => request === null) && deletions.deleted.length + canaries.length === 0;
+  const runsOnlyJobs = via === 'apply' && undoes === undefined && !isFirst && changesNoObject;
   const plan: PlannedApplication = {
     ...{ via, digest, changes, migrations, copies },
     ...(undoes !== undefined && { undoes }),
     ...(helm !== undefined && { helm }),
     ...(isFirst && { isFirst }),
+    ...(runsOnlyJobs && { runsOnlyJobs }),
     ...(keptConfig.length > 0 && { keptConfig }),
     ...(extensions.length > 0 && { extensions }),
     ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
@@ -133,7 +138,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
   };
   const hasNewJobs =
-    !hasSameReleaseDigest(desiredRelease, readReleaseRecord(stable)?.digest) &&
+    !hasSameReleaseDigest(desiredRelease, record?.jobsDigest ?? record?.digest) &&
     migrations.some(({ isHook }) => isHook !== true);
   const hasChangedObjects = changes.some(({ when }) => via !== 'followers' || when !== 'canary');
   const hasChanges =

@@ -73,7 +73,7 @@ const buildObjectNotPrunedFinding = (reason: string, refs: readonly ObjectRef[])
 
 /**
  * Lists the ConfigMaps and Secrets that only the previous version's pods read, such as the last output of a Kustomize
- * generator. If the same release runs again, those pods are gone, so the list comes from its record.
+ * generator. If the same version is released again, those pods are gone, so the list comes from its record.
  */
 export const listConfigForRollback = (
   { stable, namespace }: PlanningContext,
@@ -89,7 +89,8 @@ export const listConfigForRollback = (
     (config) => !nextConfig.some((other) => isSameConfigMapOrSecret(config, other)),
   );
   const record = readReleaseRecord(stable);
-  return record?.digest === digest ? [...droppedConfig, ...(record.keptConfig ?? [])] : droppedConfig;
+  const isSameVersion = record?.digest === digest || items.every(({ request }) => request === null);
+  return isSameVersion ? [...droppedConfig, ...(record?.keptConfig ?? [])] : droppedConfig;
 };
 
 const buildKeptConfigFinding = ({ kind, name }: ConfigName): Finding =>

@@ -14,7 +14,7 @@ import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
 import { readLastAppliedConfig, simulateKubectlApply } from '../objects/apply.ts';
-import { readPreviousObjectFromAnnotation, wasChangedByRelease } from '../objects/previous.ts';
+import { readPreviousObjectFromAnnotation, wasChangedByRelease, wasSavedWithoutTemplate } from '../objects/previous.ts';
 import { readReleaseRecord } from '../objects/record.ts';
 import { computeReleaseDigest, type ResultOrFindings } from '../source.ts';
 import { readRollbackEncryptionKeySecret } from '../tasks/rollback-key.ts';
@@ -68,8 +68,10 @@ export const buildRollbackFromLastReleaseRecord = async (
     // Stable's earlier pod template comes from its ReplicaSet.
     const isStable = hadCanary && named.includes(ref.name);
     let previous: KubeObject | null = null;
-    if (answer.kind === 'ok') {
+    // An earlier schema would drop the data that objects have stored in the new fields and versions since.
+    if (answer.kind === 'ok' && ref.kind !== 'CustomResourceDefinition') {
       previous = readPreviousObjectFromAnnotation(answer.value, { digest: record.digest, key: key.value });
+      if (previous !== null && wasSavedWithoutTemplate(previous)) previous = null;
       if (previous === null && (action === 'restart' || (hadCanary && !isStable)))
         previous = readLastAppliedConfig(answer.value);
     }

@@ -6,6 +6,7 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
+import { withoutRestartMarkers } from '../../kube/objects/restarts.ts';
 import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
 import { toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok } from '../../util/units.ts';
@@ -17,16 +18,19 @@ import {
   simulateKubectlApply,
   withAddedAnnotations,
   withLastAppliedAnnotation,
+  withSpecFields,
 } from '../objects/apply.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import {
   readPreviousObjectFromAnnotation,
   wasChangedByRelease,
+  wasSavedWithoutTemplate,
   withPreviousVersionAnnotation,
 } from '../objects/previous.ts';
 import { CONFIG_VERSION_ANNOTATION, RELEASE_RECORD_ANNOTATION } from '../objects/record.ts';
 import { withAutoscaledReplicas } from '../objects/replicas.ts';
 import {
+  getWorkloadPodTemplate,
   listWorkloadImages,
   withPinnedImages,
   withPodTemplateAnnotation,
@@ -66,7 +70,12 @@ export const createDesiredManifestLookup = async (
   if (undoes !== undefined) {
     const key = await loadRollbackEncryptionKey(context);
     if (!key.ok) return key;
-    return ok((live) => live && readPreviousObjectFromAnnotation(live, { digest: undoes, key: key.value }));
+    return ok((live) => {
+      const previous = live && readPreviousObjectFromAnnotation(live, { digest: undoes, key: key.value });
+      if (previous === null || !wasSavedWithoutTemplate(previous)) return previous;
+      // The restored template must be recorded as applied, or the next release could not remove its fields.
+      return withSpecFields(previous, { template: withoutRestartMarkers(getWorkloadPodTemplate(live)) });
+    });
   }
   const object = await loadReleaseObject(context, ref);
   if (!object.ok) return object;
@@ -74,25 +83,40 @@ export const createDesiredManifestLookup = async (
 };
 
 /**
- * Builds the request that applies an object and saves its previous version for `command: rollback`. That version is the
- * last-applied configuration, or the live object if there is none. Stable's live object is never saved, because its pod
- * template is already the new one, and its ReplicaSet has the old one.
+ * Returns the version of an object that `command: rollback` restores: its last-applied configuration, or else the live
+ * object. Stable's live object is never saved. After a canary its pod template is already the new one, so the new
+ * manifest is saved without a template, and the old template comes from its ReplicaSet.
  */
+const selectVersionForRollback = (
+  { stable, members }: TaskContext,
+  desired: KubeObject,
+  live: KubeObject,
+): UnknownRecord | null => {
+  const lastApplied = readLastAppliedConfig(live);
+  if (lastApplied !== null) return lastApplied;
+  if (live.kind === stable.kind) {
+    if (members.some(({ target }) => target.deployment === live.metadata.name))
+      return withSpecFields(desired, { template: null });
+    if (live.metadata.name === stable.name) return null;
+  }
+  return withoutServerSetFields(withoutAddedEntries(live));
+};
+
+/** Builds the request that applies an object and saves its previous version for `command: rollback`. */
 export const buildApplyRequest = (
-  { plan, stable, members }: TaskContext,
+  context: TaskContext,
   ref: ObjectRef,
   desired: KubeObject,
   live: KubeObject | null,
   key: Uint8Array | null,
 ): WriteRequest | null => {
   if (live === null) return buildCreateObjectRequest(ref, withLastAppliedAnnotation(desired));
+  const { plan } = context;
   const applied = withPinnedImages(simulateKubectlApply(desired, live), plan.pins);
   const isAutoscaled = plan.autoscaled?.some((other) => toCacheKey(other) === toCacheKey(ref));
   const next = isAutoscaled ? withAutoscaledReplicas(applied, live) : applied;
   if (buildMergePatchRequest(ref, live, next) === null) return null;
-  const stableNames = [stable.name, ...members.map(({ target }) => target.deployment)];
-  const isStable = ref.kind === stable.kind && stableNames.includes(ref.name);
-  const previous = readLastAppliedConfig(live) ?? (isStable ? null : withoutServerSetFields(withoutAddedEntries(live)));
+  const previous = selectVersionForRollback(context, desired, live);
   return buildMergePatchRequest(
     ref,
     live,

@@ -1,6 +1,7 @@
 // Checks that rollbacks, recoveries, hooks and pruning never delete an object that may hold data.
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { buildDeploymentManifest, buildServiceManifest } from '../../../sandbox/manifests.ts';
 import { getHelmBinaryFolder, type HelmApp, type HelmCase, PROMOTED_OUTCOME, waitForCondition } from './app.ts';
 
 const DATABASE_OBJECTS = 'pvc/uploads statefulset/db secret/db service/db';
@@ -240,11 +241,51 @@ const runConcurrentUpgradesCase = async (app: HelmApp): Promise<void> => {
   const args = '--set deployments={web,cart},tag=v2 --set flags=1';
   const runs = await Promise.all(['web', 'cart'].map((deployment) => app.upgrade(args, { deployment })));
   app.expectEqual(
-    'of two concurrent runs on one Helm release, one promotes and the other finds nothing to change',
-    runs.map(({ outputs }) => outputs['status']).toSorted(),
-    ['promoted', 'unchanged'],
+    'of two concurrent runs on one Helm release, one promotes and the other reports that its version is already live',
+    runs
+      .map(({ outputs }) => `${outputs['status']} ${outputs['result']?.includes('released-without-canary')}`)
+      .toSorted(),
+    ['promoted false', 'rejected true'],
   );
   app.expectEqual('the two runs create only one Helm revision', await app.revisions(), ['superseded', 'deployed']);
+};
+
+const runCrdRollbackCase = async (app: HelmApp): Promise<void> => {
+  const group = `${app.namespace}.example`;
+  const buildFiles = (tag: string, properties: object): string => {
+    const openAPIV3Schema = { type: 'object', properties };
+    const crd = {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: `widgets.${group}` },
+      spec: {
+        ...{ group, scope: 'Namespaced', names: { kind: 'Widget', plural: 'widgets' } },
+        versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }],
+      },
+    };
+    const manifests = [buildDeploymentManifest('web', tag), buildServiceManifest('web')];
+    const items = [crd, ...manifests.map((object) => ({ ...object, metadata: { name: 'web' } }))];
+    return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+  };
+  const text = { type: 'string' };
+  await app.kubectl(['apply', '-f', '-'], buildFiles('v1', { size: text }));
+  await app.route('web');
+  const files = { 'app.json': buildFiles('v2', { size: text, colour: text }) };
+  app.expectOutcome(
+    'a release with a new CRD field',
+    await app.start({ apply: 'app.json' }, { files }).done,
+    PROMOTED_OUTCOME,
+  );
+  const widget = { apiVersion: `${group}/v1`, kind: 'Widget', metadata: { name: 'own' }, colour: 'blue' };
+  await app.kubectl(['create', '-f', '-'], JSON.stringify(widget));
+
+  const rollback = await app.start({ command: 'rollback', 'skip-analysis': 'true' }).done;
+  app.expectOutcome('`command: rollback`', rollback, PROMOTED_OUTCOME);
+  app.expectEqual(
+    "an object keeps its data in the CRD's new field",
+    await app.field(`widgets.${group}/own`, '.colour'),
+    'blue',
+  );
 };
 
 export const DATA_SAFETY_CASES: readonly HelmCase[] = [
@@ -254,6 +295,7 @@ export const DATA_SAFETY_CASES: readonly HelmCase[] = [
   { name: 'atomic', short: [4], play: runHelmAtomicRollbackCase },
   { name: 'hooks', short: [4], play: runHooksKeepDataCase },
   { name: 'rollback-hooks', short: [], play: runRollbackHooksCase },
+  { name: 'crd', short: [4], only: 4, play: runCrdRollbackCase },
   { name: 'turns', short: [3], play: runConcurrentUpgradesCase },
   { name: 'prune', short: [3], only: 3, play: runPruneCase },
 ];
