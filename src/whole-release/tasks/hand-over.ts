@@ -11,6 +11,7 @@ import {
   needsManagedFieldsRepair,
   selectRemainingFieldConflicts,
 } from '../helm/ownership.ts';
+import { listApplyManagers } from '../objects/managed-fields.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
@@ -36,6 +37,19 @@ export const buildRemoveOwnFieldManagerTask = (context: TaskContext, ref: Object
   key: buildTaskKey(`disown-${step}`, ref),
   title: `remove the field manager ${OWN_FIELD_MANAGER} from ${formatObjectName(ref)}`,
   run: () => handFieldsOverToHelm(context, ref),
+});
+
+/**
+ * Removes the action from the field managers of a route that kubectl applies server-side. Setting a weight takes over
+ * the whole list of rules, on which the next `kubectl apply --server-side` would report a conflict.
+ */
+export const buildReturnRouteToKubectlTask = (context: TaskContext, ref: ObjectRef): Task => ({
+  key: buildTaskKey('disown-route', ref),
+  title: `remove the field manager ${OWN_FIELD_MANAGER} from ${formatObjectName(ref)}`,
+  run: () =>
+    writeWithConflictRetry(context, ref, (live) =>
+      live !== null && listApplyManagers(live).length > 0 ? buildPatchToRemoveOwnFieldManager(ref, live) : null,
+    ),
 });
 
 /**

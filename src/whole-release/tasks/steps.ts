@@ -28,7 +28,7 @@ import {
   buildReportObjectsLeftByRollbackTask,
 } from './early-objects.ts';
 import { buildEndExtensionTask, listExtensionTasks } from './extensions.ts';
-import { buildRemoveOwnFieldManagerTask } from './hand-over.ts';
+import { buildRemoveOwnFieldManagerTask, buildReturnRouteToKubectlTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { isJobOrPod } from './job-state.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
@@ -237,6 +237,10 @@ const listCleanUpTasks = (
     tasks.push(...possiblyKeptChanges.map(({ ref }) => buildRemoveKeepPolicyTask(context, ref)));
   }
   tasks.push(...listRemoveOwnFieldManagerTasks(context, 'clean-up'));
+  if (context.plan.via === 'apply') {
+    const routes = withoutDuplicateRefs(context.members.flatMap(({ target }) => target.routes));
+    tasks.push(...routes.map((ref) => buildReturnRouteToKubectlTask(context, ref)));
+  }
   if (!isRolledBack) return tasks;
 
   if (earlyChanges.length > 0) tasks.push(buildReportObjectsLeftByRollbackTask(context, earlyChanges));

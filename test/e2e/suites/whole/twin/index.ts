@@ -132,5 +132,5 @@ export const TWIN_CASES: readonly HelmCase[] = [
   defineTwinCase('helm', ['web'], { short: [3] }),
   defineTwinCase('helm', ['web', 'api'], { short: [4] }),
   defineTwinCase('kubectl', ['web', 'api'], { short: [4], only: 4 }),
-  defineTwinCase('server-side', ['web'], { short: [4], only: 4 }),
+  defineTwinCase('server-side', ['web', 'api'], { short: [4], only: 4 }),
 ];
