@@ -32,15 +32,10 @@ export const selectMemberConfigText = (text: RawConfigText, deployment: string):
   isGroupMember: true,
 });
 
-/** These inputs name the objects or the URLs of one Deployment. */
+/** These inputs name the objects or the URLs of one Deployment, or need a feature of its router. */
 const DEPLOYMENT_SPECIFIC_INPUTS: readonly InputName[] = [
-  'route',
-  'service',
-  'checks',
-  'load',
-  'load-headers',
-  'load-url',
-  'preview',
+  ...(['route', 'service', 'checks', 'load', 'load-headers', 'load-url'] as const),
+  ...(['preview', 'match', 'match-for', 'mirror', 'sticky'] as const),
 ];
 
 /**

@@ -124,7 +124,9 @@ describe.each(TEAM_TOOLS)('with %s', (tool) => {
       const [digest] = /sha256:\w+/.exec(JSON.stringify(listLiveAppPods(team, 'web')[0]?.['status'])) ?? [];
       expectFinding(await team.deploy(build('b')), 'image-mutable-tag', 'warning');
 
-      expectStatus(await team.deploy(build('b'), { command: 'rollback' }), 'promoted', 'completed', 0);
+      const rollback = await team.deploy(build('b'), { command: 'rollback' });
+      expectStatus(rollback, 'promoted', 'completed', 0);
+      if (tool === 'helm') expectFinding(rollback, 'image-mutable-tag', 'warning', '`helm rollback`');
       expect(JSON.stringify(team.object('Deployment', 'web').spec)).toContain(`web:latest@${digest}`);
     });
   });

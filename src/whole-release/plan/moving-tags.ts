@@ -95,6 +95,11 @@ const checkBuildIsKnown = ({ stable, next }: PlannedCanary, pins: readonly Image
   return [createFinding('rollback-build-unknown', 'command', message, advice, { allow: 'rollback-build-unknown' })];
 };
 
+const buildHelmRollbackTagFinding = ({ image }: ImagePin): Finding => {
+  const message = `\`helm rollback\` writes ${image} without its digest. The digest is added at once, but a pod of the current build may start in between`;
+  return createFinding('image-mutable-tag', 'image', message, OWN_TAG_ADVICE);
+};
+
 export const planMovingTags = async (
   planning: PlanningContext,
   { plan, items, named, canaries }: ApplicationPlan,
@@ -118,5 +123,6 @@ export const planMovingTags = async (
     const next = named.find(({ ref }) => ref === canary.ref)?.item?.next ?? null;
     return checkBuildIsKnown({ ...canary, next }, pins);
   });
+  if (plan.via === 'helm') findings.push(...pins.map(buildHelmRollbackTagFinding));
   return { fields: { ...fields, ...(pins.length > 0 && { pins }) }, findings };
 };
