@@ -191,6 +191,8 @@ export const applicationSchema = z.object({
   previousBuilds: z.array(imagePinSchema).exactOptional(),
   /** In a rollback, the builds that are released in place of moving tags. */
   pins: z.array(imagePinSchema).exactOptional(),
+  /** True for an `apply` release if the team has applied stable with `kubectl apply --server-side`. */
+  isKubectlServerSide: flagSchema,
   /** True if an `apply` release changes no object and only runs Jobs. A rollback then undoes the release before it. */
   runsOnlyJobs: flagSchema,
   /** True if this release creates stable, or retries a first release that did not complete. */

@@ -152,11 +152,12 @@ describe('`allow` for an unsafe update strategy', () => {
 
 describe('`allow: downtime`', () => {
   test.each([
-    { router: 'nginx', plan: 'image' },
-    { router: 'httproute', plan: 'helm with the route' },
+    { router: 'nginx', plan: 'image', losesRequests: true },
+    // Helm could replace stable's pods under traffic. It does not here, because the chart renders the same template.
+    { router: 'httproute', plan: 'helm with the route', losesRequests: false },
   ] as const)(
     'suggests `allow: downtime` instead of the old entry, and accepts the outage on $router by $plan',
-    (setup) =>
+    ({ losesRequests, ...setup }) =>
       inShopWithTraffic({ ...setup, live: STRATEGIES.Recreate }, async (shop, deploy) => {
         const rejected = await deploy({ allow: 'strategy-recreate' });
         const release = await deploy({ allow: 'downtime' });
@@ -164,7 +165,7 @@ describe('`allow: downtime`', () => {
         expect(listSuggestedAllowEntries(rejected)).toEqual(['downtime']);
         expectStatus(release, 'promoted', 'completed', 0);
         expectFinding(release, 'strategy-recreate', 'warning', '`allow: downtime`');
-        expect(shop.traffic.report().lost).toBeGreaterThan(0);
+        expect(shop.traffic.report().lost > 0).toBe(losesRequests);
       }),
   );
 });

@@ -60,6 +60,8 @@ export interface Metadata {
   readonly managedFields?: readonly {
     readonly manager?: string;
     readonly operation?: string;
+    readonly apiVersion?: string;
+    readonly subresource?: string;
     /** An RFC 3339 timestamp with a precision of one second. */
     readonly time?: string;
     readonly fieldsV1?: Json;

@@ -1,5 +1,6 @@
 // An object that was applied server-side has no last-applied annotation. Its `managedFields` tell instead which fields
 // came from the files: https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import {
   asArray,
@@ -75,4 +76,37 @@ export const withoutDroppedFields = (live: KubeObject, desired: KubeObject, mana
   const { 'f:status': _status, ...applied } = asRecord(appliedEntry.fieldsV1);
   const others = entries.filter((entry) => entry !== appliedEntry).map(({ fieldsV1 }) => asRecord(fieldsV1));
   return pruneValue(live, desired, { applied, others }) as KubeObject;
+};
+
+const mergeFieldSets = (a: UnknownRecord, b: UnknownRecord): UnknownRecord => {
+  const merged = { ...a };
+  for (const [key, fields] of Object.entries(b)) merged[key] = mergeFieldSets(asRecord(a[key]), asRecord(fields));
+  return merged;
+};
+
+/**
+ * Returns the object's `managedFields` with the action's fields owned by kubectl's server-side apply, or null if the
+ * action owns none. kubectl does the same with its own client-side fields, but only after an apply without a conflict
+ * (`UpgradeManagedFields` in client-go's util/csaupgrade/upgrade.go).
+ */
+export const transferOwnFieldsToKubectl = ({ apiVersion, metadata }: KubeObject): readonly object[] | null => {
+  const entries = metadata.managedFields ?? [];
+  const findEntry = (manager: string, operation: string): (typeof entries)[number] | undefined =>
+    entries.find(
+      (entry) =>
+        entry.manager === manager &&
+        entry.operation === operation &&
+        entry.apiVersion === apiVersion &&
+        !entry.subresource,
+    );
+  const own = findEntry(OWN_FIELD_MANAGER, 'Update');
+  if (own === undefined) return null;
+  const applied = findEntry(KUBECTL_APPLY_MANAGER, 'Apply');
+  // `replicas` is left without an owner, because an apply that omits it would otherwise scale the workload to 1.
+  const { 'f:replicas': _replicas, ...ownSpec } = asRecord(asRecord(own.fieldsV1)['f:spec']);
+  const { 'f:spec': _spec, ...ownFields } = asRecord(own.fieldsV1);
+  const transferred = Object.keys(ownSpec).length === 0 ? ownFields : { ...ownFields, 'f:spec': ownSpec };
+  const fieldsV1 = mergeFieldSets(asRecord(applied?.fieldsV1), transferred);
+  const others = entries.filter((entry) => entry !== own && entry !== applied);
+  return [...others, { ...own, manager: KUBECTL_APPLY_MANAGER, operation: 'Apply', fieldsV1 }];
 };

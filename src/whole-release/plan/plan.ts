@@ -4,6 +4,7 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { type ApplicationChange, MAX_APPLICATION_CHANGES, type PlannedApplication } from '../../model/application.ts';
 import { ok, problem } from '../../util/units.ts';
+import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
 import { isFirstReleaseDue, readReleaseRecord } from '../objects/record.ts';
 import { isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
@@ -123,12 +124,15 @@ const buildReleasePlanFromClusterDiff = (
   const changesNoObject =
     items.every(({ request }) => request === null) && deletions.deleted.length + canaries.length === 0;
   const runsOnlyJobs = via === 'apply' && undoes === undefined && !isFirst && changesNoObject;
+  const isKubectlServerSide =
+    via === 'apply' && stable !== null && listApplyManagers(stable).includes(KUBECTL_APPLY_MANAGER);
   const plan: PlannedApplication = {
     ...{ via, digest, changes, migrations, copies },
     ...(undoes !== undefined && { undoes }),
     ...(helm !== undefined && { helm }),
     ...(isFirst && { isFirst }),
     ...(runsOnlyJobs && { runsOnlyJobs }),
+    ...(isKubectlServerSide && { isKubectlServerSide }),
     ...(keptConfig.length > 0 && { keptConfig }),
     ...(extensions.length > 0 && { extensions }),
     ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),

@@ -1,9 +1,10 @@
-// Transfers the fields that the action wrote back to Helm, so that neither this upgrade nor a later one hits a field
-// conflict.
+// Transfers the fields that the action wrote back to Helm or kubectl, so that no server-side apply hits a field conflict.
 import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
+import { buildJsonPatchRequest, buildTestOperation } from '../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { mapInBatches } from '../../util/batches.ts';
+import { toJson } from '../../workloads/deployment/read/shape.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
 import {
@@ -11,7 +12,7 @@ import {
   needsManagedFieldsRepair,
   selectRemainingFieldConflicts,
 } from '../helm/ownership.ts';
-import { listApplyManagers } from '../objects/managed-fields.ts';
+import { transferOwnFieldsToKubectl } from '../objects/managed-fields.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
@@ -40,16 +41,21 @@ export const buildRemoveOwnFieldManagerTask = (context: TaskContext, ref: Object
 });
 
 /**
- * Removes the action from the field managers of a route that kubectl applies server-side. Setting a weight takes over
- * the whole list of rules, on which the next `kubectl apply --server-side` would report a conflict.
+ * Gives the action's fields to `kubectl apply --server-side`. The team's next apply would otherwise fail on a route's
+ * rules, or on a default that the API server filled in for the action.
  */
-export const buildReturnRouteToKubectlTask = (context: TaskContext, ref: ObjectRef): Task => ({
-  key: buildTaskKey('disown-route', ref),
-  title: `remove the field manager ${OWN_FIELD_MANAGER} from ${formatObjectName(ref)}`,
+export const buildHandFieldsToKubectlTask = (context: TaskContext, ref: ObjectRef): Task => ({
+  key: buildTaskKey('hand-to-kubectl', ref),
+  title: `give the fields of ${formatObjectName(ref)} back to kubectl`,
   run: () =>
-    writeWithConflictRetry(context, ref, (live) =>
-      live !== null && listApplyManagers(live).length > 0 ? buildPatchToRemoveOwnFieldManager(ref, live) : null,
-    ),
+    writeWithConflictRetry(context, ref, (live) => {
+      const managedFields = live && transferOwnFieldsToKubectl(live);
+      if (live === null || managedFields === null) return null;
+      return buildJsonPatchRequest(ref, [
+        buildTestOperation('/metadata/resourceVersion', live.metadata.resourceVersion ?? ''),
+        { op: 'add', path: '/metadata/managedFields', value: toJson(managedFields) },
+      ]);
+    }),
 });
 
 /**

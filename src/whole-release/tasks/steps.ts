@@ -28,7 +28,7 @@ import {
   buildReportObjectsLeftByRollbackTask,
 } from './early-objects.ts';
 import { buildEndExtensionTask, listExtensionTasks } from './extensions.ts';
-import { buildRemoveOwnFieldManagerTask, buildReturnRouteToKubectlTask } from './hand-over.ts';
+import { buildHandFieldsToKubectlTask, buildRemoveOwnFieldManagerTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { isJobOrPod } from './job-state.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
@@ -111,6 +111,15 @@ const listRemoveOwnFieldManagerTasks = (context: TaskContext, step: 'promote' | 
   for (const { target } of isHelmPlannedLast(plan) ? members : [])
     refs.push(...target.routes, ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []));
   return withoutDuplicateRefs(refs).map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
+};
+
+const listHandFieldsToKubectlTasks = (context: TaskContext): readonly Task[] => {
+  const { plan, members } = context;
+  if (!plan.isKubectlServerSide) return [];
+  const refs = plan.changes.filter(({ action }) => action !== 'delete').map(({ ref }) => ref);
+  for (const { target } of members)
+    refs.push(...target.routes, ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []));
+  return withoutDuplicateRefs(refs).map((ref) => buildHandFieldsToKubectlTask(context, ref));
 };
 
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
@@ -237,10 +246,7 @@ const listCleanUpTasks = (
     tasks.push(...possiblyKeptChanges.map(({ ref }) => buildRemoveKeepPolicyTask(context, ref)));
   }
   tasks.push(...listRemoveOwnFieldManagerTasks(context, 'clean-up'));
-  if (context.plan.via === 'apply') {
-    const routes = withoutDuplicateRefs(context.members.flatMap(({ target }) => target.routes));
-    tasks.push(...routes.map((ref) => buildReturnRouteToKubectlTask(context, ref)));
-  }
+  tasks.push(...listHandFieldsToKubectlTasks(context));
   if (!isRolledBack) return tasks;
 
   if (earlyChanges.length > 0) tasks.push(buildReportObjectsLeftByRollbackTask(context, earlyChanges));

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { CONFIG_MAP, createObjectRef } from '../../../src/kube/objects/objects.ts';
 import { simulateKubectlApply } from '../../../src/whole-release/objects/apply.ts';
+import { transferOwnFieldsToKubectl } from '../../../src/whole-release/objects/managed-fields.ts';
 import { checkFieldsOfOtherApplyManagers } from '../../../src/whole-release/plan/apply-managers.ts';
 
 const DESIRED = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { KEPT: 'new' } };
@@ -28,4 +29,27 @@ test.each([
 
   expect(Object.keys(next['data'] as object)).toEqual(keys);
   expect(checkFieldsOfOtherApplyManagers([item]).map(({ rule }) => rule)).toEqual(rules);
+});
+
+test("gives kubectl the action's fields, but not `replicas`", () => {
+  const entry = (manager: string, operation: string, spec: object) => ({
+    manager,
+    operation,
+    apiVersion: 'apps/v1',
+    fieldsV1: { 'f:spec': spec },
+  });
+  const other = entry('operator', 'Update', { 'f:paused': {} });
+  const managedFields = [
+    entry('kubectl', 'Apply', { 'f:selector': {} }),
+    other,
+    entry('canary-rollout', 'Update', { 'f:replicas': {}, 'f:revisionHistoryLimit': {} }),
+  ];
+
+  expect(
+    transferOwnFieldsToKubectl({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'web', managedFields },
+    } as never),
+  ).toEqual([other, entry('kubectl', 'Apply', { 'f:selector': {}, 'f:revisionHistoryLimit': {} })]);
 });

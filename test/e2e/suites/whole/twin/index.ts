@@ -11,10 +11,7 @@ type DeployTool = 'helm' | 'kubectl' | 'server-side';
 
 const CHART = join(import.meta.dirname, 'chart');
 
-/**
- * The action applies client-side, which adds kubectl's annotation. The next server-side apply takes those fields over
- * and applies again, which can make one more revision (`migrateToSSAIfNecessary` in kubectl's pkg/cmd/apply/apply.go).
- */
+/** The action applies client-side, which adds kubectl's annotation and can make one more revision. */
 const CLIENT_SIDE_TRACES = /last-applied-configuration|deployment\.kubernetes\.io\/revision/;
 
 const writeValuesFile = ({ folder }: HelmApp, values: ChartValues): string => {
