@@ -22,7 +22,9 @@ describe.concurrent.each(['apply', 'helm'] as const)('two runs for the same whol
 
   test('two runs of one whole release take turns if they start at the same moment', () =>
     inWholeReleaseShop(mode, async (shop) => {
-      const runs = await Promise.all([shop.deploy(GOOD_IMAGE), shop.deploy(GOOD_IMAGE, WORKER_INPUTS)]);
+      // If the worker's run goes first, it releases checkout too.
+      const checkoutRun = shop.deploy(GOOD_IMAGE, { allow: 'released-without-canary' });
+      const runs = await Promise.all([checkoutRun, shop.deploy(GOOD_IMAGE, WORKER_INPUTS)]);
 
       expect(runs.map(({ code }) => code)).toEqual([0, 0]);
       expect(runs.map(({ result }) => result.steps.length).toSorted()).toEqual([0, 1]);

@@ -21,9 +21,9 @@ const SLOW_RELEASE_INPUTS = {
   until: '20',
 };
 const FAST_ROLLBACK_INPUTS = { ...SLOW_RELEASE_INPUTS, command: 'rollback', image: '', 'skip-analysis': 'true' };
-const UNREADY_IMAGE = `${STABLE_IMAGE}-never`;
+const UNREADY_IMAGE = `${STABLE_IMAGE}-crash`;
 
-/** Replaces every stable pod with a pod that fails its readiness probe. */
+/** Replaces every stable pod with a pod that crashes. */
 const makeStableUnready = async (shop: Shop): Promise<void> => {
   const stable = JSON.parse(JSON.stringify(shop.object('Deployment', 'checkout')).replace(STABLE_IMAGE, UNREADY_IMAGE));
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } };

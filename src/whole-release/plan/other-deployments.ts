@@ -32,6 +32,9 @@ const isListedVersion = (deployment: KubeObject, versions: readonly DeploymentVe
     ({ name, template }) => name === deployment.metadata.name && template === computePodTemplateDigest(deployment),
   );
 
+const isServingTraffic = ({ services }: PlanningContext, deployment: KubeObject): boolean =>
+  services.some((service) => !isMetricsOnlyService(service) && serviceSelectsWorkload(service, deployment));
+
 /** True if another Deployment's release changed config that these pods read, and they have not been replaced since. */
 export const hasStaleConfig = ({ deployments }: PlanningContext, deployment: KubeObject): boolean =>
   deployments.some((other) => isListedVersion(deployment, readReleaseRecord(other)?.staleReaders));
@@ -80,16 +83,14 @@ const buildStaleReaderFinding = (workload: KubeObject, changedConfig: readonly O
 };
 
 export const findAffectedOtherDeployments = (planning: PlanningContext, effects: ReleaseEffects): OtherDeployments => {
-  const { spec, namespace, stable, deployments, services } = planning;
+  const { spec, namespace, stable, deployments } = planning;
   const { items, changedConfig } = effects;
   const isDeployment = ({ kind }: KubeObject): boolean => kind === DEPLOYMENT.kind;
   const isOther = (workload: KubeObject): boolean =>
     !isDeployment(workload) || !listNamedDeployments(spec).includes(workload.metadata.name);
   const replaced = listReplacedWorkloads(planning, effects);
   const untested = replaced.filter(isDeployment).filter(isOther);
-  const serving = untested.filter((deployment) =>
-    services.some((service) => !isMetricsOnlyService(service) && serviceSelectsWorkload(service, deployment)),
-  );
+  const serving = untested.filter((deployment) => isServingTraffic(planning, deployment));
 
   const statefulAndDaemonSets = items
     .filter(({ ref }) => isRollingWorkloadKind(ref) && ref.kind !== DEPLOYMENT.kind && ref.namespace === namespace)
@@ -114,10 +115,11 @@ export const findAffectedOtherDeployments = (planning: PlanningContext, effects:
 
 /** Reports a Deployment that has nothing left to test, because another step has released its version without a canary. */
 export const checkReleasedByOtherStep = (
-  { spec, deployments }: PlanningContext,
+  planning: PlanningContext,
   { ref, live }: NamedDeployment,
   { plan, hasChanges }: ApplicationPlan,
 ): readonly Finding[] => {
+  const { spec, deployments } = planning;
   if (live === null || spec.command === 'rollback') return [];
   const named = listNamedDeployments(spec);
   const releasedWith = deployments
@@ -134,5 +136,7 @@ export const checkReleasedByOtherStep = (
   });
   // A step that names both is already corrected, and one with changes of its own must still be able to release them.
   const isRepeat = !hasChanges || deployments.some((other) => readReleaseRecord(other)?.digest === plan.digest);
-  return [isRepeat && unnamed.length > 0 ? finding : downgradeToWarning(finding)];
+  // A worker is meant to follow the first step, which therefore gave no warning about it.
+  const isError = isRepeat && unnamed.length > 0 && isServingTraffic(planning, live);
+  return [isError ? finding : downgradeToWarning(finding)];
 };
