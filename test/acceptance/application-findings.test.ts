@@ -48,8 +48,9 @@ describe('findings of a release with `helm`', () => {
       expectFinding(await shop.deploy(GOOD_IMAGE), 'helm-field-conflict', 'error', 'settings', '.data.VERSION');
     }));
 
-  test('warns about a pre-upgrade hook that replaces a ConfigMap that stable reads', () =>
+  test('warns about a pre-upgrade hook that replaces an immutable ConfigMap that stable reads', () =>
     inWholeReleaseShop('helm', async (shop) => {
+      shop.cluster.apply([{ ...shop.object('ConfigMap', 'settings'), immutable: true }]);
       const hook = { metadata: { annotations: { 'helm.sh/hook': 'pre-upgrade' } } };
       shop.app.edit = (objects) =>
         objects.map((object) => (object.kind === 'ConfigMap' ? (withMergePatch(object, hook) as KubeObject) : object));
