@@ -1,9 +1,9 @@
-scenario: a release over a crashing stable is rejected, and the error suggests `kubectl set image` for the fix
+scenario: a release over a crashing stable is rejected, and the error suggests `skip-analysis` for the fix
 source: https://github.com/fluxcd/flagger/issues/639
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy
 rules: [stable-not-ready]
-shows: ["kubectl -n shop set image deployment/web web=ghcr.io/acme/web:2"]
+shows: ["release it with `skip-analysis: true`"]
 ---
 kind: Deployment
 spec:
