@@ -1,6 +1,4 @@
-import { INIT_SUBCOMMAND } from './init/init.ts';
-import { KUBECONFIG_SUBCOMMAND } from './init/kubeconfig.ts';
-import { RBAC_SUBCOMMAND } from './init/rbac.ts';
+import { INIT_SUBCOMMAND, KUBECONFIG_SUBCOMMAND, RBAC_SUBCOMMAND } from './init/subcommands.ts';
 import { ROLLOUT_SUBCOMMANDS } from './rollout-commands.ts';
 import type { Subcommand } from './subcommand.ts';
 

@@ -10,8 +10,6 @@ import { toActionsExpression } from '../../migrate/row.ts';
 
 export type InitInputValues = Readonly<Record<string, string>>;
 
-export const DEFAULT_ACTION_REF = 'OWNER/canary-rollout@v1';
-
 /** These inputs describe the CLI invocation instead of the release, so `init` does not write them to files. */
 const INVOCATION_ONLY_INPUTS = ['command', 'kubeconfig', 'context', 'config', 'github-token'];
 

@@ -3,7 +3,6 @@
 
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { Option } from 'commander';
 import type { ConfigFile } from '../../config/file.ts';
 import { findWorkspacePathProblem } from '../../config/text/path.ts';
 import { GENERATED_CONFIG_PATH } from '../../migrate/print/check.ts';
@@ -11,7 +10,7 @@ import { toActionsExpression } from '../../migrate/row.ts';
 import { getErrorMessage } from '../../util/format.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
-import type { CliContext, Subcommand } from '../subcommand.ts';
+import type { CliContext } from '../subcommand.ts';
 import {
   buildPreflightInputForInit,
   discoverReleaseInputs,
@@ -21,7 +20,6 @@ import {
 import {
   buildInitConfigFile,
   buildInitWorkflowFile,
-  DEFAULT_ACTION_REF,
   getRbacFilePath,
   type InitInputValues,
   listRepositorySecretNames,
@@ -31,6 +29,7 @@ import { formatGetTokenCommand } from './kubeconfig.ts';
 import { type InputsWithSecretReferences, replaceSecretsWithReferences } from './secret-references.ts';
 import { buildRbacFileYaml, formatServiceAccountUser } from './service-account.ts';
 import { connectAndProbeCluster, INTERRUPTED, printWhySubcommandStopped, type StopReason } from './shared.ts';
+import { DEFAULT_ACTION_REF } from './subcommands.ts';
 
 const ACTION_REF_PATTERN = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
 
@@ -170,7 +169,7 @@ Next:
   # 4. ${edits.length === 0 ? 'Commit' : `In ${workflow}, ${edits.join(', and\n  #    ')}. Then commit`} and push`;
 };
 
-const runInitCommand = async (cli: CliContext): Promise<number> => {
+export const runInit = async (cli: CliContext): Promise<number> => {
   const generation = await generateInitFiles(cli);
   if (!generation.ok) return printWhySubcommandStopped(cli, generation.problem);
   const { values, files } = generation.value;
@@ -189,36 +188,4 @@ const runInitCommand = async (cli: CliContext): Promise<number> => {
     `${describeSecretReferences(generation.value)}${formatInitNextSteps(cli, values, toPathFromCurrentDirectory(cli, files[0]?.path ?? ''))}`,
   );
   return EXIT_CODES.ok;
-};
-
-export const INIT_SUBCOMMAND: Subcommand = {
-  name: 'init',
-  summary: 'Write a workflow, a config file and RBAC for a Deployment',
-  details:
-    'Finds the Deployment, its Service, its route, Prometheus and a preset, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
-  inputs: [
-    'deployment',
-    'image',
-    'service',
-    'route',
-    'prometheus',
-    'scrape',
-    'metrics',
-    'weights',
-    'interval',
-    'config',
-  ],
-  options: [
-    new Option('--force', 'Overwrite existing files.'),
-    new Option('--without-metrics', 'Do not look for Prometheus.'),
-    new Option('--action <owner/repo@ref>', `The workflow's \`uses\`. Default: ${DEFAULT_ACTION_REF}.`),
-  ],
-  examples: [
-    ['Set up a Deployment of the current context', ''],
-    [
-      'Without questions',
-      'checkout -n shop --route httproute/checkout --prometheus service://monitoring/prometheus:9090',
-    ],
-  ],
-  run: runInitCommand,
 };

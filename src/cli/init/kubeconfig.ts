@@ -7,7 +7,7 @@ import { loadKubeconfig } from '../../kube/kubeconfig/load.ts';
 import { buildKubeconfigRejection } from '../../model/rejection.ts';
 import { getErrorMessage } from '../../util/format.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
-import type { CliContext, Subcommand } from '../subcommand.ts';
+import type { CliContext } from '../subcommand.ts';
 import { CI_SERVICE_ACCOUNT } from './service-account.ts';
 import { printWhySubcommandStopped } from './shared.ts';
 
@@ -17,7 +17,7 @@ export const formatGetTokenCommand = (kubectl: string): string =>
 const PRIVATE_HOST_PATTERN =
   /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\]|10\.[\d.]+|192\.168\.[\d.]+|172\.(1[6-9]|2\d|3[01])\.[\d.]+)$/;
 
-const printKubeconfig = async (cli: CliContext): Promise<number> => {
+export const printKubeconfig = async (cli: CliContext): Promise<number> => {
   const { inputs, environment, log } = cli.run;
   const { kubeconfig = null, context = null, namespace } = inputs.values;
   const token = process.stdin.isTTY ? '' : (await text(process.stdin)).trim();
@@ -66,13 +66,4 @@ const printKubeconfig = async (cli: CliContext): Promise<number> => {
     ),
   );
   return EXIT_CODES.ok;
-};
-
-export const KUBECONFIG_SUBCOMMAND: Subcommand = {
-  name: 'kubeconfig',
-  summary: 'Print a kubeconfig for CI, from a token on standard input',
-  details: 'It has the server and CA of the current context, and none of your own credentials.',
-  inputs: [],
-  examples: [['Store a token as the secret KUBECONFIG', '-n shop < token.txt | gh secret set KUBECONFIG']],
-  run: printKubeconfig,
 };

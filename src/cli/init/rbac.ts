@@ -1,5 +1,4 @@
 // The `rbac` subcommand prints the ServiceAccount and the RBAC permissions that a configuration needs.
-import { Option } from 'commander';
 import { loadConfiguration } from '../../bootstrap/configure.ts';
 import { listConfigErrors } from '../../config/read.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
@@ -11,7 +10,7 @@ import { routers } from '../../routers/index.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { withInputValues } from '../invocation.ts';
-import type { CliContext, Subcommand } from '../subcommand.ts';
+import type { CliContext } from '../subcommand.ts';
 import { buildRbacFileYaml } from './service-account.ts';
 import {
   buildCliPreflightInput,
@@ -91,7 +90,7 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
   });
 };
 
-const printRbac = async (cli: CliContext): Promise<number> => {
+export const printRbac = async (cli: CliContext): Promise<number> => {
   const config = readConfigForRbac(cli);
   if (!config.ok) return printWhySubcommandStopped(cli, config.problem);
   const { spec, settings, run } = config.value;
@@ -102,17 +101,4 @@ const printRbac = async (cli: CliContext): Promise<number> => {
   if (cli.run.cancelled.aborted) return EXIT_CODES.interrupted;
   cli.terminal.out(yaml.trimEnd());
   return EXIT_CODES.ok;
-};
-
-export const RBAC_SUBCOMMAND: Subcommand = {
-  name: 'rbac',
-  summary: 'Print the ServiceAccount and Roles that a configuration needs',
-  details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',
-  inputs: 'all',
-  options: [new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.')],
-  examples: [
-    ['Update the permissions after a change to .github/canary.yml', '-n shop | kubectl apply -f -'],
-    ['Without a cluster', 'checkout -n shop --route httproute/checkout --offline'],
-  ],
-  run: printRbac,
 };

@@ -1,0 +1,60 @@
+// Defines the subcommands that set up a repository. Each loads its implementation only when it runs, so that the other
+// subcommands and the help start quickly.
+import { Option } from 'commander';
+import type { Subcommand } from '../subcommand.ts';
+
+export const DEFAULT_ACTION_REF = 'OWNER/canary-rollout@v1';
+
+export const INIT_SUBCOMMAND: Subcommand = {
+  name: 'init',
+  summary: 'Write a workflow, a config file and RBAC for a Deployment',
+  details:
+    'Finds the Deployment, its Service, its route, Prometheus and a preset, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
+  inputs: [
+    'deployment',
+    'image',
+    'service',
+    'route',
+    'prometheus',
+    'scrape',
+    'metrics',
+    'weights',
+    'interval',
+    'config',
+  ],
+  options: [
+    new Option('--force', 'Overwrite existing files.'),
+    new Option('--without-metrics', 'Do not look for Prometheus.'),
+    new Option('--action <owner/repo@ref>', `The workflow's \`uses\`. Default: ${DEFAULT_ACTION_REF}.`),
+  ],
+  examples: [
+    ['Set up a Deployment of the current context', ''],
+    [
+      'Without questions',
+      'checkout -n shop --route httproute/checkout --prometheus service://monitoring/prometheus:9090',
+    ],
+  ],
+  run: async (cli) => (await import('./init.ts')).runInit(cli),
+};
+
+export const RBAC_SUBCOMMAND: Subcommand = {
+  name: 'rbac',
+  summary: 'Print the ServiceAccount and Roles that a configuration needs',
+  details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',
+  inputs: 'all',
+  options: [new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.')],
+  examples: [
+    ['Update the permissions after a change to .github/canary.yml', '-n shop | kubectl apply -f -'],
+    ['Without a cluster', 'checkout -n shop --route httproute/checkout --offline'],
+  ],
+  run: async (cli) => (await import('./rbac.ts')).printRbac(cli),
+};
+
+export const KUBECONFIG_SUBCOMMAND: Subcommand = {
+  name: 'kubeconfig',
+  summary: 'Print a kubeconfig for CI, from a token on standard input',
+  details: 'It has the server and CA of the current context, and none of your own credentials.',
+  inputs: [],
+  examples: [['Store a token as the secret KUBECONFIG', '-n shop < token.txt | gh secret set KUBECONFIG']],
+  run: async (cli) => (await import('./kubeconfig.ts')).printKubeconfig(cli),
+};
