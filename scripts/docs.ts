@@ -7,9 +7,9 @@ import { ACTION_OUTPUTS } from '../src/config/inputs/outputs.ts';
 import { REASONS } from '../src/model/reason.ts';
 import { METRICS_PROVIDERS } from '../src/providers/index.ts';
 import { METRICS_VENDORS } from '../src/providers/vendors/index.ts';
-import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { renderMinimalRole } from './account.ts';
 import { renderDataPlaneTable } from './data-plane-table.ts';
+import { findVendorDocs } from './doc-sections.ts';
 import { renderImportGraph } from './import-graph.ts';
 import { renderInputSections } from './inputs.ts';
 import {
@@ -29,13 +29,13 @@ export const FILES_WITH_GENERATED_TABLES: readonly string[] = [
   'docs/reference/inputs.md',
   'docs/concepts/canary-analysis.md',
   'docs/metrics/README.md',
+  'docs/metrics/vendors.md',
   'docs/concepts/router-blind-spots.md',
   'docs/reference/outputs.md',
   'docs/reference/rbac.md',
   'docs/reference/rules.md',
   ...globSync('docs/routers/*.md', { cwd: join(import.meta.dirname, '..') })
     .map((file) => file.replaceAll('\\', '/'))
-    .filter((file) => !UNSUPPORTED_ROUTERS.some(({ page }) => file === `docs/routers/${page}.md`))
     .sort(),
 ];
 
@@ -61,7 +61,7 @@ const renderMetricsVendorsTable = (): string =>
   renderDocsTable(
     ['`store`', '`bucket`', '`delay`', 'Queries in one request', 'Further settings'],
     METRICS_VENDORS.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
-      `[${formatInlineCode(name)}](${name}.md)`,
+      `[${formatInlineCode(name)}](${findVendorDocs(name).link})`,
       `${bucketMs / 1000}s`,
       `${delayMs / 1000}s`,
       `${perRequest}`,

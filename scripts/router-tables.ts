@@ -13,6 +13,7 @@ import { traefikRouter } from '../src/routers/traefik/traefik.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { formatDuration } from '../src/util/format.ts';
 import { ALL_ROUTER_ROWS, type RouterRow } from '../test/e2e/suites/routers/rows.ts';
+import { findRouterDocs } from './doc-sections.ts';
 import { formatInlineCode, renderDocsTable } from './tables.ts';
 
 const formatBasisPoints = (basisPoints: number): string => `${basisPoints / 100}%`;
@@ -56,7 +57,7 @@ const formatRouteInputForms = ({ name, kinds }: TrafficRouter): string =>
     : kinds.map(({ aliases }) => formatInlineCode(`${aliases[0]}/NAME`)).join(', ');
 
 const formatRouterLink = ({ name }: TrafficRouter, folder: string): string =>
-  `[${formatInlineCode(name)}](${folder}${name}.md)`;
+  `[${formatInlineCode(name)}](${folder}${findRouterDocs(name).link})`;
 
 const formatPreviewMethods = ({ abilities, preview }: TrafficRouter): string =>
   preview === undefined
@@ -213,8 +214,8 @@ export const ROUTER_TABLES: Readonly<Record<string, () => string>> = {
 export const renderUnsupportedRoutersTable = (): string =>
   renderDocsTable(
     ['Unsupported', 'Why', 'Instead'],
-    UNSUPPORTED_ROUTERS.map(({ name, why, wayOut, page }) => [
-      page === undefined ? name : `[${name}](${page}.md)`,
+    UNSUPPORTED_ROUTERS.map(({ name, why, wayOut, docsAnchor }) => [
+      docsAnchor === undefined ? name : `[${name}](#${docsAnchor})`,
       why,
       wayOut,
     ]),

@@ -26,6 +26,6 @@ export interface UnsupportedRouter {
    */
   readonly why: string;
   readonly wayOut: string;
-  /** The page in docs/routers that has more details, if there is one. */
-  readonly page?: string;
+  /** The section of docs/routers/README.md that has more details, if there is one. */
+  readonly docsAnchor?: string;
 }

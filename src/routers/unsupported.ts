@@ -68,7 +68,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
     // https://haproxy-ingress.github.io/docs/configuration/keys/#blue-green
     why: "`route-acl` captures requests for the host's other Services, and `blue-green-balance` needs the canary pods in the stable Service",
     wayOut: 'use an HTTPRoute served by an HAProxy controller, or `route: replicas`',
-    page: 'haproxy',
+    docsAnchor: 'haproxy',
   },
 ];
 

@@ -151,7 +151,7 @@ describe('untrusted input in workflows and examples', () => {
 });
 
 describe('the ChatOps guide', () => {
-  const page = readRepositoryFile('docs/guides/chatops.md');
+  const page = readRepositoryFile('docs/operate/commands.md');
 
   test('the ChatOps guide links a workflow that can be copied without changing `uses`', () => {
     const [, file = ''] = /\]\(\.\.\/\.\.\/([^)]+\.yml)\)/.exec(page) ?? [];

@@ -34,8 +34,8 @@ describe.each(readAllExamples())('examples/$name', ({ name, rbac, workflows }) =
   });
 });
 
-describe.each(['gateway-api', 'ingress-nginx', 'istio', 'no-router'])('the tutorial %s', (name) => {
-  const page = readRepositoryFile(`docs/get-started/${name}.md`);
+describe('the tutorial of examples/ingress-nginx', () => {
+  const page = readRepositoryFile('examples/ingress-nginx/README.md');
 
   test('the tutorial refers only to example files that exist', () => {
     const referencedFiles = page.match(/examples\/[\w/-]+\.(?:ya?ml|sh)/g) ?? [];
@@ -48,7 +48,7 @@ describe.each(['gateway-api', 'ingress-nginx', 'istio', 'no-router'])('the tutor
     const removeIndentation = (text: string): string => text.replaceAll(/^ +/gm, '');
     const [, step = 'no step'] = /^```yaml\n(- uses:.*?)^```$/ms.exec(page) ?? [];
 
-    expect(removeIndentation(readRepositoryFile(`examples/${name}/workflows/release.yml`))).toContain(
+    expect(removeIndentation(readRepositoryFile('examples/ingress-nginx/workflows/release.yml'))).toContain(
       removeIndentation(step),
     );
   });

@@ -96,11 +96,11 @@ describe('the docs index', () => {
   test.each([
     ['canary analysis', 'docs/concepts/canary-analysis.md'],
     ['success rate', 'docs/guides/thresholds.md'],
-    ['notification', 'docs/notifications/README.md'],
-    ['shadow', 'docs/guides/traffic-mirroring.md'],
-    ['soak', 'docs/guides/soak-time.md'],
+    ['notification', 'docs/guides/notifications.md'],
+    ['shadow', 'docs/guides/header-routing.md'],
+    ['soak', 'docs/guides/manual-approval.md'],
     ['manual approval', 'docs/guides/manual-approval.md'],
-    ['kube-prometheus-stack', 'docs/get-started/ingress-nginx.md'],
+    ['kube-prometheus-stack', 'docs/get-started/plain-ingress.md'],
   ])('the docs index links the search term "%s" to %s', (term, page) => {
     expect(links.filter(({ text }) => text.includes(term)).map((link) => link.page)).toEqual([page]);
     expect(readRepositoryFile(page).toLowerCase()).toContain(term);

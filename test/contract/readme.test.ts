@@ -2,13 +2,13 @@ import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { renderAccountYaml } from '../../scripts/account.ts';
+import { findRouterDocs } from '../../scripts/doc-sections.ts';
 import { FILES_WITH_GENERATED_TABLES, regenerateTables } from '../../scripts/docs.ts';
 import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { METRIC_KEYS } from '../../src/config/inputs/config-file-shape.ts';
 import { REASONS } from '../../src/model/reason.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
 import { routers } from '../../src/routers/index.ts';
-import { UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
 
 const documents = listRepositoryFiles('*.md', 'docs/**/*.md');
 const troubleshooting = readRepositoryFile('docs/operate/troubleshooting.md');
@@ -86,11 +86,10 @@ describe('the documentation', () => {
   });
 
   test('docs/routers has a page for every router, and no extra pages', () => {
-    const pages = listRepositoryFiles('docs/routers/*.md').map((file) => posix.basename(file, '.md'));
+    const pages = listRepositoryFiles('docs/routers/*.md').map((file) => posix.basename(file));
+    const routerPages = new Set(routers.map(({ name }) => findRouterDocs(name).link.split('#')[0]));
 
-    const unsupportedPages = UNSUPPORTED_ROUTERS.flatMap(({ page }) => (page === undefined ? [] : [page]));
-
-    expect(pages).toEqual(['README', ...routers.map(({ name }) => name), ...unsupportedPages].sort());
+    expect(pages).toEqual(['README.md', ...routerPages].sort());
   });
 
   test('the docs explain every metric key, every preset and both scrape sources', () => {

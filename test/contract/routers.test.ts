@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { findRouterDocs } from '../../scripts/doc-sections.ts';
 import { listImportSpecifiers, listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { readRouteInputEntries } from '../../src/config/release/routes.ts';
 import { createInputTree } from '../../src/config/text/tree.ts';
@@ -70,13 +71,11 @@ const ROUTER_PAGE_HEADINGS = ['Setup', 'Header routing', 'Limitations'];
 
 describe('every router', () => {
   test.each(routers.map(({ name }) => name))('the %s router has a docs page with its generated table', (name) => {
-    expect(readRepositoryFile(`docs/routers/${name}.md`)).toContain(`<!-- generated:router-${name} -->`);
+    expect(findRouterDocs(name).text).toContain(`<!-- generated:router-${name} -->`);
   });
 
   test.each(routers.map(({ name }) => name))("the %s router's page has the standard headings in order", (name) => {
-    const headings = [...readRepositoryFile(`docs/routers/${name}.md`).matchAll(/^## (.+)$/gm)].map(
-      ([, text = '']) => text,
-    );
+    const headings = [...findRouterDocs(name).text.matchAll(/^## (.+)$/gm)].map(([, text = '']) => text);
 
     expect(headings).toEqual(ROUTER_PAGE_HEADINGS.filter((heading) => headings.includes(heading)));
     expect(headings).toContain('Limitations');
@@ -86,7 +85,7 @@ describe('every router', () => {
   });
 
   test.each(routers)("the $name router's page opens with an example of its own route", ({ name, kinds }) => {
-    const [, example = ''] = /^# .+\n\n```yaml\n([^`]+)```/.exec(readRepositoryFile(`docs/routers/${name}.md`)) ?? [];
+    const [, example = ''] = /^# .+\n\n```yaml\n([^`]+)```/.exec(findRouterDocs(name).text) ?? [];
     const routes = kinds.length === 0 ? [`route: ${name}`] : kinds.map(({ aliases }) => ` ${aliases[0]}/`);
 
     expect(routes.filter((route) => example.includes(route))).not.toEqual([]);
@@ -95,7 +94,7 @@ describe('every router', () => {
   test.each(routers)(
     "the $name router's page says in its first 20 lines what the e2e suite tests it on",
     ({ name }) => {
-      const top = readRepositoryFile(`docs/routers/${name}.md`).split('\n').slice(0, 20);
+      const top = findRouterDocs(name).text.split('\n').slice(0, 20);
       const line = top.find((candidate) => candidate.startsWith('**Tested on:**')) ?? '';
       const rows = ALL_ROUTER_ROWS.filter(({ router }) => router === name);
       const planes = rows.flatMap(({ plane }) => plane ?? []);

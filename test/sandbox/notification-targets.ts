@@ -68,7 +68,7 @@ const handleSlackRequest = (
   return { ok: true, channel: CHANNEL.id, ts };
 };
 
-/** Mocks the Teams flow of docs/notifications/chat.md, which returns the id of its message. */
+/** Mocks the Teams flow of docs/guides/notifications.md, which returns the id of its message. */
 const handleTeamsFlowRequest = (
   threads: Map<string, MessageThread>,
   { body }: ReceivedNotification,

@@ -70,7 +70,7 @@ const listStableUpstreamRefs = (
 
 /**
  * Returns the API requests that read stable's Gloo Upstreams. RBAC often forbids them, because Upstreams are usually in
- * Gloo's namespace, which the rollout's Role does not cover. See docs/routers/gloo.md.
+ * Gloo's namespace, which the rollout's Role does not cover. See docs/routers/other.md#gloo-edge.
  */
 export const listGlooUpstreamReads = ({ cache, target }: CheckContext): readonly ListRef[] =>
   target.canaryService === null || getWorkloadKind(target).canary === 'borrowed'

@@ -1,4 +1,4 @@
-// Plays docs/get-started/ingress-nginx.md. The commands are read from the page, and the inputs from the workflow that
+// Plays examples/ingress-nginx/README.md. The commands are read from the page, and the inputs from the workflow that
 // they copy. This suite stands in for `gh`, the chart repository and the Prometheus Operator.
 
 import { execFile } from 'node:child_process';
@@ -34,7 +34,7 @@ import { INGRESS_NGINX_CASE, INGRESS_NGINX_LAG_MS } from './routers/cases/nginx.
 import { runWithSplitJournal } from './routers/open.ts';
 import { getHelmBinaryFolder } from './whole/app.ts';
 
-const TUTORIAL = join(EXAMPLES_ROOT, '../docs/get-started/ingress-nginx.md');
+const TUTORIAL = join(EXAMPLES_ROOT, 'ingress-nginx/README.md');
 const WORKFLOWS_FOLDER = 'PATH/TO/APP/.github/workflows';
 const NAMESPACE = 'shop';
 const GOOD_COMMIT = 'f3a91c2';

@@ -1,5 +1,5 @@
 scenario: "a bad version is rolled back by a success rate with `max-decrease: 10%`"
-source: docs/guides/business-metrics.md
+source: docs/guides/thresholds.md#business-metrics
 base: [deployment, service, httproute]
 with:
   image: registry.example/web:2.0.0-bad50

@@ -1,5 +1,5 @@
 scenario: "a good version is promoted by a success rate with `max-decrease: 10%`"
-source: docs/guides/business-metrics.md
+source: docs/guides/thresholds.md#business-metrics
 base: [deployment, service, httproute]
 with:
   metrics: |

@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { findVendorDocs } from '../../../../scripts/doc-sections.ts';
 import { METRICS_VENDORS } from '../../../../src/providers/vendors/index.ts';
 import {
   CANARY_POD_NAME,
@@ -15,7 +14,7 @@ import { ALB_UNANSWERED_METRIC, getProviderExample, PROVIDER_API_KEY } from '../
 type Inputs = Readonly<Record<string, string>>;
 
 const readDocumentedExamples = (name: string): readonly Inputs[] => {
-  const page = readFileSync(join(import.meta.dirname, `../../../../docs/metrics/${name}.md`), 'utf8');
+  const page = findVendorDocs(name).text;
   return [...page.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, text = '']) => {
     const workflow = parse(text.replace(/\$\{\{[^{}]*\}\}/g, PROVIDER_API_KEY));
     const inputs: Inputs = workflow.with ?? workflow.steps[0].with;
