@@ -4,8 +4,10 @@ import { formatObjectRef, type Permission } from '../kube/objects/objects.ts';
 import { describeManagingTool } from '../kube/objects/owner.ts';
 import { formatRoleYaml } from '../kube/objects/rbac.ts';
 import { listPathsDifferingFromManifest } from '../kube/objects/written-paths.ts';
+import { collectConfigChanges } from '../model/config-changes.ts';
 import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '../model/external-note.ts';
 import type { RunOutcome } from '../model/outcome.ts';
+import { findConfigChanges } from '../preflight/config-changes.ts';
 import { checkChangedManifestObjects } from '../preflight/other-resources.ts';
 import { checkRbacPermissions } from '../preflight/rbac.ts';
 import { checkPodTemplate } from '../preflight/validate-references.ts';
@@ -90,7 +92,7 @@ const dryRunTemplateWrite = async (
   input: ControllerReleaseInput,
   snapshot: ControllerPoll,
   version: ReleaseVersion,
-): Promise<Pick<ControllerPreflight, 'isTemplateApplied' | 'findings'>> => {
+): Promise<Pick<ControllerPreflight, 'isTemplateApplied' | 'findings'> & Pick<ReleaseNote, 'configChanges'>> => {
   const { cluster, spec } = input;
   const { holder, images, owner, template } = version;
   const liveTemplate = parseDeployment(holder).template;
@@ -125,9 +127,17 @@ const dryRunTemplateWrite = async (
       findings: [toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server)],
     };
   const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: createApiCallTimeout() };
+  const newTemplate = parseDeployment(response.value).template;
+  const isTemplateApplied = areTemplatesSameVersion(newTemplate, liveTemplate);
+  if (spec.manifest === null) return { isTemplateApplied, findings: [] };
+  // During and after a failed release, the live template is not stable's, so a comparison would name the wrong keys.
+  const isLiveTemplateStable = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoted';
   return {
-    isTemplateApplied: areTemplatesSameVersion(parseDeployment(response.value).template, liveTemplate),
-    findings: spec.manifest === null ? [] : await checkPodTemplate(request, toJson(template)),
+    isTemplateApplied,
+    findings: await checkPodTemplate(request, toJson(template)),
+    configChanges: isLiveTemplateStable
+      ? await findConfigChanges(request, liveTemplate, newTemplate)
+      : collectConfigChanges([]),
   };
 };
 
@@ -185,7 +195,11 @@ export const runControllerPreflight = async (
   if (hasErrors(earlyFindings))
     return { kind: 'rejected', findings: withoutAllowedWarnings(earlyFindings, spec.surroundings.allow) };
 
-  const { isTemplateApplied, findings: writeFindings } = await dryRunTemplateWrite(input, snapshot, version);
+  const {
+    isTemplateApplied,
+    findings: writeFindings,
+    configChanges,
+  } = await dryRunTemplateWrite(input, snapshot, version);
   const revision = { ...readCurrentRevision(snapshot), images: version.images };
   if (
     isTemplateApplied &&
@@ -206,6 +220,7 @@ export const runControllerPreflight = async (
     id: input.rolloutId,
     run: input.run,
     revision,
+    ...(configChanges && { configChanges }),
   });
   const findings = withoutAllowedWarnings(
     [...earlyFindings, ...downgradeAllowedErrors(writeFindings, spec.surroundings.allow), ...analysis.findings],

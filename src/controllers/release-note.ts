@@ -25,7 +25,7 @@ import {
   textSchema,
 } from '../model/schema.ts';
 
-const { run, fromImages, metrics, judgement, timings, conduct, ahead } = planSchema.shape;
+const { run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges } = planSchema.shape;
 const { asked, steps, reason } = rolloutSchema.shape;
 
 const noteSchema = z.object({
@@ -43,7 +43,7 @@ const noteSchema = z.object({
   told: textSchema,
   tries: countSchema,
   memos: rolloutSchema.shape.memos,
-  ...{ run, fromImages, metrics, judgement, timings, conduct, ahead, asked, steps },
+  ...{ run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges, asked, steps },
 });
 
 /**

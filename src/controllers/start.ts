@@ -245,6 +245,7 @@ export const startOrJoinRelease = async (
   const note = {
     ...preflight.note,
     ...pickNotifierState(joinedNote),
+    ...(joinedNote?.configChanges && { configChanges: joinedNote.configChanges }),
     revision,
     fromImages,
     id,

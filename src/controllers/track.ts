@@ -91,6 +91,7 @@ export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote)
     ...{ run, fromImages, metrics, judgement, timings, conduct },
     ...{ stableReplicas: 1, stableTemplate: '', uids: {}, original: null, watchdog: null, beside: [] },
     ...(note.ahead && { ahead: note.ahead }),
+    ...(note.configChanges && { configChanges: note.configChanges }),
     promoteAt: 'all-traffic',
   };
 };

@@ -42,7 +42,7 @@ export interface FollowedRevision {
  */
 export interface ReleaseNote
   extends ReleaseCommands,
-    Pick<Plan, 'run' | 'fromImages' | 'metrics' | 'judgement' | 'timings' | 'conduct' | 'ahead'> {
+    Pick<Plan, 'run' | 'fromImages' | 'metrics' | 'judgement' | 'timings' | 'conduct' | 'ahead' | 'configChanges'> {
   readonly id: string;
   /** The workload's name as the user wrote it. */
   readonly deployment: string;

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
+import { configChangesSchema } from './config-changes.ts';
 import type { PlannedController } from './external.ts';
 import { plannedLoadSchema } from './load.ts';
 import { logsSpecSchema } from './logs.ts';
@@ -245,6 +246,11 @@ export const planSchema = z.object({
   metrics: z.array(metricSpecSchema).max(1000),
   /** Stable's images before the rollout, for the released containers only. */
   fromImages: z.array(containerImageSchema).max(100),
+  /**
+   * The names of the settings that change for the pods, for reports. Unset if only images are released, and in a plan
+   * from an earlier version of the action.
+   */
+  configChanges: configChangesSchema.exactOptional(),
   /** Stable's replica count at the start. Stable never runs fewer pods while a rollback is possible. */
   stableReplicas: countSchema,
   /**

@@ -12,7 +12,9 @@ import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
 import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
 import { listObjectsToPoll } from '../rollout/reconciler/observe.ts';
+import { asRecord } from '../util/shape.ts';
 import { isRouteOrAutoscalerInHelmChart } from './chart.ts';
+import { findConfigChanges } from './config-changes.ts';
 import type { PreflightContext } from './context.ts';
 import { addDryRunCanaryPodToCache, DRY_RUN_TOKEN } from './dry-run.ts';
 import { planLoadTest } from './load.ts';
@@ -46,7 +48,20 @@ export const planRollout = async (
   ]);
   const routerWithGranularity = { ...router, abilities: granularity.abilities };
   const { plan, findings } = buildPlanFromCache(input, target, routerWithGranularity, cache, metrics);
-  return { plan, findings: [...granularity.findings, ...findings], metrics, cacheWithSamplePod };
+  return {
+    plan: plan && (await withConfigChanges(input, plan, cache)),
+    findings: [...granularity.findings, ...findings],
+    metrics,
+    cacheWithSamplePod,
+  };
+};
+
+const withConfigChanges = async (input: PreflightContext, plan: Plan, cache: ObjectCache): Promise<Plan> => {
+  const { namespace, deployment, template } = plan.target;
+  if (template === null) return plan;
+  const stable = getCachedObject(cache, input.workload.getStableRef(namespace, deployment));
+  const stableTemplate = asRecord(asRecord(stable?.['spec'])['template']);
+  return { ...plan, configChanges: await findConfigChanges(input, stableTemplate, asRecord(template)) };
 };
 
 /**

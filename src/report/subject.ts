@@ -13,7 +13,8 @@ import type { VerificationLevel } from '../model/traffic.ts';
 import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
 import { formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
-import { type InlineText, inlineCode, inlineText } from './inline.ts';
+import { summariseConfigChanges } from './config-changes.ts';
+import { type InlineText, inlineCode, inlineText, inlineTextToPlain } from './inline.ts';
 
 /** The subject of a report, which is either a rollout in progress or the outcome of a run. */
 export type ReportSubject = { readonly kind: 'running'; readonly rollout: Rollout } | RunOutcome;
@@ -54,11 +55,34 @@ export const formatShortImageVersion = (image: string): string => splitImageName
 const listChangedImages = (from: readonly ContainerImage[], to: readonly ContainerImage[]): readonly ContainerImage[] =>
   to.filter((next) => !from.some((old) => old.container === next.container && old.image === next.image));
 
+export const hasNewImage = ({ fromImages, target }: Plan): boolean => !hasExpectedImages(fromImages, target.images);
+
+interface VersionLabels {
+  readonly from: InlineText;
+  readonly to: InlineText;
+}
+
+/** Names the old and the new version by their images, or by the changed settings if both run the same images. */
+export const formatOldAndNewVersion = (plan: Plan): VersionLabels => {
+  const { configChanges, target } = plan;
+  const [app] = target.images;
+  if (configChanges === undefined || app === undefined || hasNewImage(plan)) return formatOldAndNewImage(plan);
+  const version = inlineCode(formatShortImageVersion(app.image));
+  const isRollback = target.template !== null && target.manifest === undefined;
+  return {
+    from: inlineText`${version} (${isRollback ? 'newer' : 'old'} config)`,
+    to: inlineText`${version} (${summariseConfigChanges(configChanges)})`,
+  };
+};
+
+/** Returns the released version as short plain text, such as `1.4.2` or `1.1 (config: LOG_LEVEL, timeout)`. */
+export const describeReleasedVersion = (plan: Plan): string => inlineTextToPlain(formatOldAndNewVersion(plan).to);
+
 /**
- * Formats the old and new version as inline code. Tags are used if they differ, and otherwise the full image names. A
+ * Formats the old and new image as inline code. Tags are used if they differ, and otherwise the full image names. A
  * suffix such as `+1` counts further changed containers.
  */
-export const formatOldAndNewVersion = (plan: Plan): { readonly from: InlineText; readonly to: InlineText } => {
+const formatOldAndNewImage = (plan: Plan): VersionLabels => {
   const changedImages = listChangedImages(plan.fromImages, plan.target.images);
   const to = (changedImages.length === 0 ? plan.target.images : changedImages)[0];
   if (to === undefined) return { from: inlineText`the old version`, to: inlineText`the new version` };
@@ -84,7 +108,8 @@ export const formatRollbackTargetVersion = (rollout: Rollout): InlineText => {
   const stable =
     (rollout.undoes || isChanged) && !isStableStillOnOldVersion(rollout) ? rollout.observation?.stable : null;
   const isHotfix = stable != null && (isChanged || stable.isReleased !== true);
-  return formatOldAndNewVersion(isHotfix ? { ...rollout.plan, fromImages: stable.images } : rollout.plan).from;
+  if (isHotfix) return formatOldAndNewImage({ ...rollout.plan, fromImages: stable.images }).from;
+  return formatOldAndNewVersion(rollout.plan).from;
 };
 
 /** Display names for route kinds whose plain name would be ambiguous or would not be recognised. */

@@ -64,6 +64,7 @@ test('rolls back a release that changed only a ConfigMap, without a warning abou
     expectStatus(rollback, 'promoted', 'completed', 0);
     expect(readSettingsVersion(shop)).toBe('1.4.2');
     expect(rollback.result.warnings.join()).not.toContain('Deployment checkout');
+    expect(rollback.result.findings.map(({ rule }) => rule)).not.toContain('rollback-changes-config');
   }));
 
 const WEB = { deployment: 'web' };

@@ -98,7 +98,9 @@ describe('a release that Argo Rollouts runs', () => {
         JSON.stringify(withMergePatch(app, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' })),
       );
       const runRelease = () => shop.start({ image: '', manifest: 'app.json' }, { workspace }).ended;
-      expect((await runRelease()).outputs).toMatchObject({ status: 'promoted', 'steps-completed': '2' });
+      const release = await runRelease();
+      expect(release.outputs).toMatchObject({ status: 'promoted', 'steps-completed': '2' });
+      expect(release.summary).toContain('(config: `annotations.colour`)');
       expect(getWorkloadTemplate(shop.engine.holder()).metadata?.annotations).toMatchObject({ colour: 'green' });
       expectStatus(await runRelease(), 'unchanged', 'already-running', 0);
     }),

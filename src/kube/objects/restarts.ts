@@ -1,4 +1,8 @@
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
+
+/** This pod template annotation restarts the pods when only their ConfigMaps or Secrets change. */
+export const CONFIG_VERSION_ANNOTATION = `${ANNOTATION_PREFIX}config-version`;
 
 /**
  * Pod template annotations that only trigger a restart: `kubectl rollout restart`, and Reloader with
@@ -55,6 +59,12 @@ export const withoutRestartMarkers = (template: UnknownRecord): UnknownRecord =>
     ),
   );
   return withTemplateContainers(withTemplateAnnotations(template, Object.fromEntries(annotations)), containers);
+};
+
+/** Removes the action's own annotation, which marks a new version but is not a setting of the user's. */
+export const withoutConfigVersion = (template: UnknownRecord): UnknownRecord => {
+  const { [CONFIG_VERSION_ANNOTATION]: _version, ...annotations } = getTemplateAnnotations(template);
+  return withTemplateAnnotations(template, annotations);
 };
 
 /**

@@ -14,8 +14,6 @@ export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
  * was killed.
  */
 export const HELM_REVISION_ANNOTATION = `${ANNOTATION_PREFIX}helm-revision`;
-/** This pod template annotation restarts the pods when only their ConfigMaps or Secrets change. */
-export const CONFIG_VERSION_ANNOTATION = `${ANNOTATION_PREFIX}config-version`;
 
 export const computePodTemplateDigest = (workload: KubeObject | null): string =>
   computeShortHash(toCanonicalJson(withoutRestartMarkers(getWorkloadPodTemplate(workload))));

@@ -2,6 +2,7 @@
 // release's Deployment, and adds the other objects to the resulting rollout plan.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
+import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
 import { getImageRepository } from '../../kube/objects/image-name.ts';
 import {
   createObjectRef,
@@ -12,11 +13,15 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../kube/objects/restarts.ts';
 import type { PlannedApplication } from '../../model/application.ts';
+import { collectConfigChanges } from '../../model/config-changes.ts';
+import type { Plan } from '../../model/plan.ts';
 import { listTargetPortMoves } from '../../model/service-ports.ts';
 import type { ImageChange, Manifest, PlannedChart, Spec } from '../../model/spec.ts';
 import type { Target } from '../../model/target.ts';
 import type { Cluster } from '../../ports/cluster.ts';
+import { listChangedConfigKeys } from '../../preflight/config-changes.ts';
 import type { ReadyPreflight } from '../../preflight/preflight.ts';
 import { asRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -24,7 +29,6 @@ import { adaptCopiesToOtherCanaries } from '../../workloads/deployment/canary/gr
 import { toJson } from '../../workloads/deployment/read/shape.ts';
 import { findGeneratedSecretName } from '../objects/additions.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
-import { CONFIG_VERSION_ANNOTATION } from '../objects/record.ts';
 import {
   getWorkloadPodTemplate,
   listWorkloadImages,
@@ -220,6 +224,20 @@ const pinTargetImages = (
   };
 };
 
+/** Adds the changed keys of the ConfigMaps and Secrets that this canary tests in a copy. */
+const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: ApplicationPlan): Plan => {
+  const { target, configChanges } = rolloutPlan;
+  if (configChanges === undefined) return rolloutPlan;
+  const references = listReferencedConfigMapsAndSecrets(asRecord(asRecord(target.template)['spec']));
+  const tested = plan.copies.filter((copy) => references.some((config) => isSameConfigMapOrSecret(config, copy)));
+  const keys = [...items, ...configHooks]
+    .filter(
+      ({ ref }) => ref.namespace === target.namespace && tested.some((copy) => isSameConfigMapOrSecret(copy, ref)),
+    )
+    .flatMap(({ live, next }) => listChangedConfigKeys(live, next));
+  return { ...rolloutPlan, configChanges: collectConfigChanges(keys, configChanges) };
+};
+
 /** Adds the release's other objects, warnings and permissions to the plan of each canary. */
 export const addReleasePlanToMembers = (
   members: readonly ReadyPreflight[],
@@ -227,7 +245,7 @@ export const addReleasePlanToMembers = (
   applicationPlan: ApplicationPlan,
 ): readonly ReadyPreflight[] =>
   members.map((member) => {
-    const { yieldsToHelm: _yieldsToHelm, ...rolloutPlan } = member.plan;
+    const { yieldsToHelm: _yieldsToHelm, ...rolloutPlan } = withChangedConfigKeys(member.plan, applicationPlan);
     const others = members.filter((other) => other !== member).map(({ plan, seen }) => ({ ...plan, cache: seen }));
     const { manifest, ...target } = adaptCopiesToOtherCanaries(rolloutPlan.target, others);
     // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a

@@ -6,10 +6,11 @@ import { createFinding } from '../../findings/finding.ts';
 import { downgradeToWarning } from '../../findings/position.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../kube/objects/restarts.ts';
 import type { ApplicationChange, DeploymentVersion } from '../../model/application.ts';
 import { listNamedDeployments } from '../../model/group.ts';
 import { isMetricsOnlyService } from '../../workloads/deployment/read/ports.ts';
-import { CONFIG_VERSION_ANNOTATION, computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
+import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
 import {
   isRollingWorkloadKind,
   serviceSelectsWorkload,

@@ -2,8 +2,9 @@
 
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../kube/objects/restarts.ts';
 import type { Target } from '../../model/target.ts';
-import { CONFIG_VERSION_ANNOTATION, computePodTemplateDigest } from '../objects/record.ts';
+import { computePodTemplateDigest } from '../objects/record.ts';
 import { withPodTemplateAnnotation } from '../objects/workloads.ts';
 import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 

@@ -2,6 +2,7 @@
 import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../kube/objects/restarts.ts';
 import type { PlannedApplication } from '../../model/application.ts';
 import { isHelmPlannedLast } from '../../model/application.ts';
 import { asString, toCanonicalJson } from '../../util/shape.ts';
@@ -16,7 +17,7 @@ import type { RenderedManifests } from '../helm/post-renderer.ts';
 import type { AsyncHelmResult } from '../helm/program.ts';
 import { isRevisionStartedByThisAction, recoverOwnPendingRevision } from '../helm/recover.ts';
 import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
-import { CONFIG_VERSION_ANNOTATION, HELM_REVISION_ANNOTATION } from '../objects/record.ts';
+import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
 import { isHookRetainedOnRollback, selectObjectsToKeepOnHelmRollback } from '../objects/retention.ts';
 import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';

@@ -6,7 +6,7 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { withoutRestartMarkers } from '../../kube/objects/restarts.ts';
+import { CONFIG_VERSION_ANNOTATION, withoutRestartMarkers } from '../../kube/objects/restarts.ts';
 import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
 import { toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok } from '../../util/units.ts';
@@ -27,7 +27,7 @@ import {
   wasSavedWithoutTemplate,
   withPreviousVersionAnnotation,
 } from '../objects/previous.ts';
-import { CONFIG_VERSION_ANNOTATION, RELEASE_RECORD_ANNOTATION } from '../objects/record.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../objects/record.ts';
 import { withAutoscaledReplicas } from '../objects/replicas.ts';
 import {
   getWorkloadPodTemplate,

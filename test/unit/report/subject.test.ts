@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createObjectRef } from '../../../src/kube/objects/objects.ts';
-import { isStableOnNewVersion, listRouteDisplayNames } from '../../../src/report/subject.ts';
+import { collectConfigChanges } from '../../../src/model/config-changes.ts';
+import { describeReleasedVersion, isStableOnNewVersion, listRouteDisplayNames } from '../../../src/report/subject.ts';
 import { routeKinds } from '../../../src/routers/index.ts';
 import { buildTestObservation, buildTestPlan, buildTestRollout } from '../../fakes/rollout.ts';
 
@@ -43,5 +44,24 @@ describe('isStableOnNewVersion', () => {
   test('recognises the new image on stable even if the deploy step adds the registry name', () => {
     expect(isStableUpdatedWithImage('docker.io/acme/checkout:2')).toBe(true);
     expect(isStableUpdatedWithImage('docker.io/acme/checkout:1')).toBe(false);
+  });
+});
+
+describe('describeReleasedVersion', () => {
+  const buildChanges = (keys: readonly string[]) => collectConfigChanges(keys.map((key) => ({ source: '', key })));
+
+  test('names a release with a new image by its tag alone', () => {
+    expect(describeReleasedVersion(buildTestPlan({ configChanges: buildChanges(['LEVEL']) }))).toBe('1.4.2');
+  });
+
+  test.each([
+    ['1.4.2 (config: LOG_LEVEL, timeout)', ['LOG_LEVEL', 'timeout', 'timeout', 'annotations[checksum/config]']],
+    ['1.4.2 (config: annotations[checksum/config])', ['annotations[checksum/config]']],
+    ['1.4.2 (config: FEATURE_FLAG_0, FEATURE_FLAG_1 +48)', Array.from({ length: 50 }, (_, n) => `FEATURE_FLAG_${n}`)],
+    ['1.4.2 (changed config)', []],
+  ])('names a release of the same image "%s"', (label, keys) => {
+    const plan = buildTestPlan({ fromImages: target.images, configChanges: buildChanges(keys) });
+
+    expect(describeReleasedVersion(plan)).toBe(label);
   });
 });

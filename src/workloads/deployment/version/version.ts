@@ -4,7 +4,7 @@ import { listChangedPaths } from '../../../kube/objects/changed-paths.ts';
 import { parseLastReleaseAnnotation } from '../../../kube/objects/last-release.ts';
 import { hashManifestTemplate } from '../../../kube/objects/manifest.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
+import { withoutConfigVersion, withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
 import type { ContainerImage } from '../../../model/plan.ts';
 import type { Json } from '../../../util/units.ts';
 import { getReplicaSetRevision } from '../canary/version-objects.ts';
@@ -108,8 +108,8 @@ const checkRollbackChangesConfig = (
   releasedStable: Deployment,
   revision: number,
 ): readonly Finding[] => {
-  const currentTemplate = withoutRestartMarkers(stable.template);
-  const previousTemplate = withoutRestartMarkers(releasedStable.template);
+  const currentTemplate = withoutConfigVersion(withoutRestartMarkers(stable.template));
+  const previousTemplate = withoutConfigVersion(withoutRestartMarkers(releasedStable.template));
   const paths = listChangedPaths(currentTemplate, previousTemplate, 'template').filter(
     (path) => !path.endsWith('.image'),
   );

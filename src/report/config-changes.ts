@@ -1,0 +1,49 @@
+// Names the settings that a release changes.
+
+import type { ConfigChanges } from '../model/config-changes.ts';
+import type { Plan } from '../model/plan.ts';
+import { buildReportSection, type ReportSection } from './document.ts';
+import { truncateWithEllipsis } from './escape.ts';
+import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+
+/** A commit status has 140 characters, and must still have room for the outcome. */
+const MAX_SUMMARY_LENGTH = 32;
+
+/**
+ * Charts restart pods through an annotation with a checksum of their config, which says less than the config's keys:
+ * https://helm.sh/docs/howto/charts_tips_and_tricks/#automatically-roll-deployments
+ */
+const isChecksumAnnotation = (key: string): boolean => key.startsWith('annotations[checksum/');
+
+/** Returns a text such as `config: LOG_LEVEL, timeout +3`. */
+export const summariseConfigChanges = ({ listed, omitted }: ConfigChanges): InlineText => {
+  const allKeys = [...new Set(listed.map(({ key }) => key))];
+  if (allKeys.length === 0) return inlineText`changed config`;
+  const keys = allKeys.every(isChecksumAnnotation) ? allKeys : allKeys.filter((key) => !isChecksumAnnotation(key));
+  const shown = keys
+    .filter((_key, index) => index === 0 || keys.slice(0, index + 1).join(', ').length <= MAX_SUMMARY_LENGTH)
+    .map((key) => inlineCode(truncateWithEllipsis(key, MAX_SUMMARY_LENGTH)));
+  const moreCount = keys.length - shown.length + omitted;
+  return inlineText`config: ${joinInlineText(shown, ', ')}${moreCount === 0 ? '' : ` +${moreCount}`}`;
+};
+
+interface PlannedRelease {
+  readonly plan: Plan;
+  readonly members?: readonly { readonly plan: Plan }[];
+}
+
+/** Returns one line for each Deployment whose settings change. */
+export const describeConfigChanges = ({ plan, members }: PlannedRelease): readonly InlineText[] =>
+  (members ?? [{ plan }]).flatMap(({ plan: { configChanges, target } }) => {
+    if (configChanges === undefined || configChanges.listed.length === 0) return [];
+    const parts: InlineText[] = [];
+    for (const [source, changes] of Map.groupBy(configChanges.listed, (change) => change.source)) {
+      const keys = changes.map(({ key }) => inlineCode(key));
+      parts.push(inlineText`${joinInlineText(keys, ', ')} in ${source}`);
+    }
+    if (configChanges.omitted > 0) parts.push(inlineText`and ${configChanges.omitted} more`);
+    return [inlineText`Config changes${members ? ` of ${target.deployment}` : ''}: ${joinInlineText(parts, '; ')}`];
+  });
+
+export const buildConfigChangesSection = (release: PlannedRelease): ReportSection | null =>
+  buildReportSection(null, describeConfigChanges(release).map(inlineTextToMarkdown));
