@@ -41,7 +41,7 @@ export const RBAC_SUBCOMMAND: Subcommand = {
   name: 'rbac',
   summary: 'Print the ServiceAccount and Roles that a configuration needs',
   details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',
-  inputs: 'all',
+  inputs: ['deployment', 'config', 'route', 'helm', 'apply'],
   options: [new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.')],
   examples: [
     ['Update the permissions after a change to .github/canary.yml', '-n shop | kubectl apply -f -'],

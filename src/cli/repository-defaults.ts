@@ -1,0 +1,165 @@
+// Fills in the flags that a command leaves out from the release step of the repository's workflow.
+//
+// The config file cannot hold `namespace` or `helm`, because a job may run with a pull request's files and the
+// repository's credentials. The same holds for a checked-out workflow, so nothing is read from it in CI.
+import { randomBytes } from 'node:crypto';
+import type { Invocation } from '../bootstrap/invocation.ts';
+import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
+import { findProxyForUrl } from '../system/http/proxy.ts';
+import { asString } from '../util/shape.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import type { CliContext } from './subcommand.ts';
+import {
+  hasWorkflowExpression,
+  listConfiguredDeployments,
+  listReleaseSteps,
+  type ReleaseStep,
+  replaceWorkflowExpressions,
+} from './workflow-steps.ts';
+
+type InputValues = ReleaseStep['inputs'];
+type CommandContext = Pick<CliContext, 'run' | 'workspace' | 'options'>;
+
+const COMMANDS_WITHOUT_DEFAULTS = ['init', 'kubeconfig', 'migrate', 'completion'];
+/** These inputs can name their own namespace, or install the app for the first time in that of the context. */
+const FILE_INPUTS = ['helm', 'apply', 'manifest'];
+/** Most systems set `CI`. The others are for Jenkins, TeamCity, Azure Pipelines and CodeBuild. */
+const CI_VARIABLES = ['CI', 'GITHUB_ACTIONS', 'BUILD_ID', 'BUILD_NUMBER', 'TF_BUILD', 'CODEBUILD_BUILD_ID'];
+
+export const findCiVariable = (environment: EnvironmentVariables): string | undefined =>
+  CI_VARIABLES.find((name) => environment[name]);
+
+/** Lists the steps that agree with the flags, and with the config file that the command reads. */
+const listMatchingSteps = (workspace: string, values: InputValues): readonly ReleaseStep[] => {
+  const names = listConfiguredDeployments(workspace, values);
+  return listReleaseSteps(workspace).filter(({ inputs, deployments }) => {
+    const differs = (name: string): boolean => {
+      const stepValue = inputs[name];
+      return (
+        name in values && stepValue !== undefined && !hasWorkflowExpression(stepValue) && stepValue !== values[name]
+      );
+    };
+    if (['namespace', 'config', 'environment'].some(differs)) return false;
+    return deployments.length === 0 || names.every((name) => deployments.includes(name));
+  });
+};
+
+const findSharedInput = (steps: readonly ReleaseStep[], name: string): string | undefined => {
+  const [value, ...others] = new Set(steps.map(({ inputs }) => inputs[name]));
+  return others.length > 0 || hasWorkflowExpression(value ?? '') ? undefined : value;
+};
+
+/** Returns null for an invalid kubeconfig, which the command reports itself. */
+const connectQuietly = ({ connect, inputs, environment }: Invocation): Cluster | null => {
+  const connection = connect?.({
+    kubeconfig: inputs.values['kubeconfig'] ?? null,
+    context: inputs.values['context'] ?? null,
+    environment,
+    userAgent: `canary-rollout/${randomBytes(4).toString('hex')}`,
+    findProxy: (url) => findProxyForUrl(url, environment),
+  });
+  return connection?.ok ? connection.value : null;
+};
+
+/**
+ * The context's namespace wins if it has the Deployment too. A command that was meant for a staging copy must not go to
+ * production.
+ */
+const findNamespaceDefault = async (
+  { run, workspace, options }: CommandContext,
+  steps: readonly ReleaseStep[],
+): Promise<string | undefined> => {
+  const namespace = findSharedInput(steps, 'namespace');
+  if (namespace === undefined) {
+    if (steps.some(({ inputs }) => 'namespace' in inputs))
+      run.log.warning("The workflows do not name one fixed namespace, so the context's is used. Add -n to choose");
+    return undefined;
+  }
+  if (options['offline'] === true) return namespace;
+  const cluster = connectQuietly(run);
+  if (cluster === null || cluster.defaultNamespace === namespace) return undefined;
+  const [name = steps[0]?.deployments[0]] = listConfiguredDeployments(workspace, run.inputs.values);
+  // Only a Deployment can be looked up here. A name such as `ksvc/web` is another kind.
+  if (name === undefined || !/^[a-z0-9][a-z0-9.-]*$/.test(name)) return undefined;
+  const read = (where: string) => cluster.read(createObjectRef(DEPLOYMENT, where, name), run.cancelled);
+  const [inContext, inWorkflow] = await Promise.all([read(cluster.defaultNamespace), read(namespace)]);
+  if (inContext.kind === 'missing' || inContext.kind === 'forbidden')
+    return inWorkflow.kind === 'missing' ? undefined : namespace;
+  if (inContext.kind === 'ok')
+    run.log.warning(
+      `Using the context's namespace ${cluster.defaultNamespace}, which also has a Deployment ${name}. For the workflow's, add -n ${namespace}`,
+    );
+  return undefined;
+};
+
+/** Only a release that Helm made is rolled back through Helm. After `run --image`, that would skip a version. */
+const wasReleasedByHelm = async (run: Invocation, namespace: string | undefined, name: string): Promise<boolean> => {
+  const cluster = connectQuietly(run);
+  const ref = createObjectRef(DEPLOYMENT, namespace ?? cluster?.defaultNamespace ?? '', name);
+  const stable = await cluster?.read(ref, run.cancelled);
+  const { readReleaseRecord } = await import('../whole-release/objects/record.ts');
+  return stable?.kind === 'ok' && readReleaseRecord(stable.value)?.via === 'helm';
+};
+
+const withTargetDefaults = async (cli: CommandContext, steps: readonly ReleaseStep[]): Promise<Invocation> => {
+  const { run, workspace } = cli;
+  const { values } = run.inputs;
+  const defaults: Record<string, string> = {};
+  const namespace = 'namespace' in values ? undefined : await findNamespaceDefault(cli, steps);
+  if (namespace !== undefined) defaults['namespace'] = namespace;
+
+  // Without a Deployment, `status` and `sweep` cover the namespace.
+  const needsDeployment = values['command'] !== 'status' && values['command'] !== 'sweep';
+  const [configuredName] = listConfiguredDeployments(workspace, values);
+  if (needsDeployment && (namespace !== undefined || configuredName === undefined)) {
+    for (const name of ['deployment', 'config', 'environment']) {
+      const value = findSharedInput(steps, name);
+      if (value !== undefined && !(name in values)) defaults[name] = value;
+    }
+  }
+
+  const [step, ...otherSteps] = steps;
+  const helm = step?.inputs['helm'];
+  const name = configuredName ?? step?.deployments[0];
+  if (values['command'] === 'rollback' && helm !== undefined && name !== undefined && otherSteps.length === 0) {
+    // `helm rollback` gets neither the chart nor its values, so their expressions do not matter.
+    if (await wasReleasedByHelm(run, namespace ?? values['namespace'], name))
+      defaults['helm'] = replaceWorkflowExpressions(helm, 'unused');
+  }
+
+  const taken = Object.entries(defaults).map(([input, value]) => (input === 'helm' ? input : `${input} ${value}`));
+  if (taken.length > 0) run.log.headline(`From ${step?.path}: ${taken.join(', ')}`);
+  return { ...run, inputs: { ...run.inputs, values: { ...defaults, ...values } } };
+};
+
+/** Returns the invocation with the workflow's defaults, or an error message. Flags always win. */
+export const withRepositoryDefaults = async (cli: CommandContext): Promise<Result<Invocation, string>> => {
+  const { run, workspace, options } = cli;
+  const { values } = run.inputs;
+  const command = values['command'] ?? '';
+  const tag = asString(options['tag']);
+  const ciVariable = findCiVariable(run.environment);
+  const versionInput = [...FILE_INPUTS, 'image'].find((name) => name in values);
+
+  if (tag !== null) {
+    if (ciVariable !== undefined)
+      return problem(
+        `--tag reads the workflow, which is not trusted in CI ($${ciVariable} is set). Use -n with --image, --helm or --apply`,
+      );
+    if (versionInput !== undefined)
+      return problem(`--tag cannot be combined with --${versionInput}. Remove one of them`);
+    const { withWorkflowRelease } = await import('./workflow-release.ts');
+    return withWorkflowRelease(cli, listMatchingSteps(workspace, values), tag);
+  }
+
+  if (ciVariable !== undefined || COMMANDS_WITHOUT_DEFAULTS.includes(command)) return ok(run);
+  if (FILE_INPUTS.includes(versionInput ?? '') || values['namespace'] === '*') return ok(run);
+  const steps = listMatchingSteps(workspace, values);
+  if (steps.length === 0) return ok(run);
+  const targetRun = await withTargetDefaults(cli, steps);
+  if (versionInput !== undefined || !['plan', 'run', 'rbac'].includes(command)) return ok(targetRun);
+  const { withUntaggedWorkflowRelease } = await import('./workflow-release.ts');
+  return withUntaggedWorkflowRelease({ ...cli, run: targetRun }, steps);
+};
