@@ -1,7 +1,6 @@
 // The command entry points for the GitHub Action and the CLI. Each dispatches to the built-in reconciler, or to the
 // external controller (Flagger or Argo Rollouts) that owns the workload.
 
-import { NO_METRICS_WARNING_TEXT } from '../config/release/external-controller.ts';
 import { sendCommandToController } from '../controllers/commands.ts';
 import type { FollowContext } from '../controllers/context.ts';
 import type { ControllerListing } from '../controllers/observe.ts';
@@ -9,7 +8,6 @@ import { withControllerReleases } from '../controllers/overview.ts';
 import { findManagingController, withControllerPermissionHints } from '../controllers/owner.ts';
 import { finishControllerRelease, type PostStepResult } from '../controllers/post-step.ts';
 import { runControllerRelease } from '../controllers/release.ts';
-import { isListedInAllowInput } from '../findings/allow.ts';
 import type { ConfigFinding } from '../findings/position.ts';
 import { buildInvalidConfigRejection } from '../model/rejection.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
@@ -103,20 +101,14 @@ export const runReleaseCommand = async (
 
   // Determine the exact version to release: the digests of moving tags, and the chart or manifests.
   const tags = await resolveMovingTags(requested);
-  if (!tags.ok) {
-    warnIfNoMetrics(host, requested.spec);
-    return tags.problem;
-  }
+  if (!tags.ok) return tags.problem;
   const loadedSpec = await loadHelmChartOrManifests(tags.value.input, namespace);
   if (!loadedSpec.ok) return withChartOrManifestRbacAdvice(requested, namespace, loadedSpec.problem);
   const input = { ...requested, ...tags.value.input, spec: loadedSpec.value };
 
   // Resume or end any rollout that an earlier run left open.
   const recovery = await recoverRolloutsOfEarlierRuns(input);
-  if (recovery.kind === 'ended') {
-    warnIfNoMetrics(host, requested.spec);
-    return recovery.result;
-  }
+  if (recovery.kind === 'ended') return recovery.result;
 
   // If Flagger or Argo Rollouts manages the workload, that controller runs the release.
   const { owner, unread } = await findManagingController(input, namespace);
@@ -127,9 +119,9 @@ export const runReleaseCommand = async (
 
   // Otherwise pin stable to the digest that it runs, and run the built-in canary rollout.
   const pinRejection = await pinStableToRunningDigest(tags.value);
-  if (pinRejection !== null) return withPermissionAdvice(host, requested, namespace, unread, pinRejection);
+  if (pinRejection !== null) return withPermissionAdvice(requested, namespace, unread, pinRejection);
   const result = await runCanaryRelease(input, recovery);
-  return withPermissionAdvice(host, requested, namespace, unread, withoutMovingTagWarning(tags.value, result));
+  return withPermissionAdvice(requested, namespace, unread, withoutMovingTagWarning(tags.value, result));
 };
 
 /**
@@ -153,22 +145,7 @@ const runReleaseRequiringFlaggerOrArgo = async (
   }
 
   const rejection = toJobResult(buildInvalidConfigRejection(configErrors));
-  return withPermissionAdvice(host, requested, namespace, unread, rejection);
-};
-
-/**
- * Logs the `metrics-not-configured` warning. It is held back until it is known that neither Flagger nor Argo Rollouts
- * runs the release, because they do their own analysis.
- */
-const warnIfNoMetrics = (host: Host, { metrics, judgement, load, surroundings }: Spec): void => {
-  if (
-    metrics.length > 0 ||
-    judgement.logs ||
-    load ||
-    isListedInAllowInput('metrics-not-configured', surroundings.allow)
-  )
-    return;
-  host.log.warning(NO_METRICS_WARNING_TEXT);
+  return withPermissionAdvice(requested, namespace, unread, rejection);
 };
 
 const withChartOrManifestRbacAdvice = (
@@ -183,21 +160,16 @@ const withChartOrManifestRbacAdvice = (
 
 /**
  * Adds advice on the missing RBAC permissions that may explain a rejected release. These are the permissions to detect
- * Flagger or Argo Rollouts, or else those for the Helm chart or the manifests. Also warns if no metrics are configured,
- * unless an undetected Flagger or Argo Rollouts may be analysing the canary.
+ * Flagger or Argo Rollouts, or else those for the Helm chart or the manifests.
  */
 const withPermissionAdvice = async (
-  host: Host,
   input: ReleaseCommandInput,
   namespace: string,
   unreadControllers: ControllerListing['unread'],
   result: JobResult,
 ): Promise<JobResult> => {
   const resultWithHints = await withControllerPermissionHints(input, result, unreadControllers, namespace);
-  if (resultWithHints !== null) return resultWithHints;
-  const resultWithRole = await withChartOrManifestRbacAdvice(input, namespace, result);
-  warnIfNoMetrics(host, input.spec);
-  return resultWithRole;
+  return resultWithHints ?? withChartOrManifestRbacAdvice(input, namespace, result);
 };
 
 /** Runs the commands `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */

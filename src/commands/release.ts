@@ -240,11 +240,13 @@ const startAndReconcileRollout = async (
     );
     return { plan, name: plan.target.deployment, messages: allFindings.filter(({ severity }) => severity !== 'error') };
   });
-  const listWarnings = (findings: readonly Finding[]): readonly string[] =>
-    findings.filter(({ severity }) => severity === 'warning').map(formatWarningText);
+  // Findings about several metrics can differ only in their location, which these lines do not include.
+  const listWarnings = (findings: readonly Finding[]): readonly string[] => [
+    ...new Set(findings.filter(({ severity }) => severity === 'warning').map(formatWarningText)),
+  ];
   const findings = mergeMemberMessages(checked, prefixFindingWithDeployment);
-  for (const note of findings.filter(({ severity }) => severity === 'note'))
-    input.log({ at: now, group: 'Prepare', level: 'info', text: formatNoteLine(note) });
+  for (const text of new Set(findings.filter(({ severity }) => severity === 'note').map(formatNoteLine)))
+    input.log({ at: now, group: 'Prepare', level: 'info', text });
   for (const text of listWarnings(findings)) input.log({ at: now, group: 'Prepare', level: 'warning', text });
 
   const rollout = combineMembers(

@@ -44,6 +44,7 @@ describe.concurrent('skip-analysis', () => {
 
       expectStatus(rollback, 'promoted', 'completed', 0);
       expect(rollback.result.warnings).toEqual([]);
+      expect(rollback.stdout).not.toContain('metrics-not-configured');
       const weights = listWritesSince(shop, writeCount).map(findPatchedCanaryWeight);
       expect(weights.find((weight) => Number(weight) > 0)).toBe(100);
       expect(rollback.result.steps).toMatchObject([{ weight: 100, metrics: [] }]);

@@ -1,7 +1,7 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
 
 import { createFinding } from '../../findings/finding.ts';
-import { type ConfigFinding, createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
+import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../model/external-spec.ts';
 import type { Spec } from '../../model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
@@ -66,7 +66,6 @@ export const NO_METRICS_WARNING = createFinding(
   'metrics',
   'No `metrics` are configured, so canary analysis only checks pod readiness',
 );
-export const NO_METRICS_WARNING_TEXT = formatFindingWithPosition(NO_METRICS_WARNING);
 
 export const buildFlaggerOrArgoCommandSettings = (
   reader: ConfigReader,
