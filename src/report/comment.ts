@@ -12,6 +12,7 @@ import type { Ms } from '../util/units.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
+import { buildConfigChangesSection } from './config-changes.ts';
 import {
   buildExternalControllerAnalysisSection,
   buildExternalControllerReportSections,
@@ -167,6 +168,7 @@ const buildRolloutSections = (
     rollout.steps.length === 0 && rollout.finishedAt !== null ? null : renderStepTable(rollout),
     renderControlCommandsHint(rollout),
   ]),
+  buildConfigChangesSection(rollout),
   buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.application),
   buildWarningsSection(rollout.warnings),
   ...buildOtherMemberSections(rollout),

@@ -8,7 +8,6 @@ import type {
   ForecastAdvice,
   MetricForecast,
   MetricPowerAnalysis,
-  RegressionFactor,
   TotalFailureCost,
 } from '../model/forecast.ts';
 import type { Plan } from '../model/plan.ts';
@@ -29,9 +28,54 @@ type MetricWithoutHistory = Exclude<MetricForecast, MetricPowerAnalysis>;
 
 const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory => metric.kind === 'known';
 
+export const hasBacktestFailed = (forecast: Forecast | null): boolean =>
+  forecast?.placebo?.kind === 'replayed' &&
+  hasTooManyFalsePositives(forecast.placebo.rolledBack, forecast.placebo.releases);
+
+/** Lists the metrics that can roll back a failing canary. Latency metrics cannot, because errors may be fast. */
+const listErrorRateForecasts = ({ metrics, judgement }: Plan, forecast: Forecast | null): readonly MetricForecast[] => {
+  if (forecast === null || judgement.mode === 'dry-run') return [];
+  const names = metrics.filter(({ kind }) => kind === 'counted').map(({ name }) => name);
+  return forecast.metrics.filter(({ name, dryRun }) => !dryRun && names.includes(name));
+};
+
+const findLowestFailureCost = (metrics: readonly MetricWithHistory[]): TotalFailureCost | undefined =>
+  metrics.flatMap(({ cost }) => cost ?? []).toSorted((a, b) => a.ms - b.ms)[0];
+
+/** Returns a clause for the headline if no single step would detect a canary that fails every request. */
+export const findForecastBlindSpot = (plan: Plan, forecast: Forecast | null): string | null => {
+  const metrics = listErrorRateForecasts(plan, forecast);
+  const isForecastMissing = metrics.some((metric) => metric.kind === 'unknown' && metric.why.kind !== 'idle');
+  // The forecast does not include the requests of `load`, which detect a total failure without any users.
+  if (metrics.length === 0 || isForecastMissing || plan.load !== undefined) return null;
+  const metricsWithHistory = metrics.filter(hasMetricHistory);
+  const cost = findLowestFailureCost(metricsWithHistory);
+  if (cost === undefined) return 'its error rate analysis cannot detect a total failure';
+  const detections = metricsWithHistory.flatMap(({ steps }) => steps).flatMap(({ sights }) => sights);
+  return detections.some(({ ms }) => ms !== null)
+    ? null
+    : `it needs ${formatDuration(cost.ms)} to detect a total failure`;
+};
+
+const doesForecastNeedAttention = (plan: Plan, forecast: Forecast): boolean =>
+  hasBacktestFailed(forecast) || findForecastBlindSpot(plan, forecast) !== null;
+
+/** Summarises a forecast whose section is collapsed. Returns null if the section is visible, or has no error rate. */
+export const summariseForecast = (plan: Plan, forecast: Forecast | null): InlineText | null => {
+  if (forecast === null || doesForecastNeedAttention(plan, forecast)) return null;
+  const metrics = listErrorRateForecasts(plan, forecast).filter(hasMetricHistory);
+  const cost = findLowestFailureCost(metrics);
+  if (cost === undefined) return null;
+  const factors = metrics
+    .flatMap(({ whole }) => whole)
+    .flatMap(({ worse, isSure, ms }) => (isSure && ms !== null && worse !== 'all' ? [worse] : []));
+  const smallest = factors.length === 0 ? '' : `, and ${Math.min(...factors)}x stable's error rate by the last step`;
+  return inlineText`Can detect: 100% errors in about ${formatDuration(cost.ms)} (${formatCount(cost.requests)} requests)${smallest}`;
+};
+
 /**
  * Builds the plan's forecast from stable's history. It covers false positives, the regressions that each step detects,
- * the cost of a canary that fails every request, and suggested changes.
+ * the cost of a canary that fails every request, and suggested changes. It is collapsed unless the headline warns of it.
  */
 export const buildForecastSections = (plan: Plan, forecast: Forecast | null): readonly (ReportSection | null)[] => {
   if (forecast === null) return [];
@@ -49,14 +93,11 @@ export const buildForecastSections = (plan: Plan, forecast: Forecast | null): re
   const omittedCount = forecast.metrics.length - MAX_LISTED_METRICS;
   if (omittedCount > 0) lines.push(inlineText`${omittedCount} more metrics are not listed.`);
 
-  const blocks = [
-    inlineTextToMarkdown(boldText(title)),
-    lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n'),
-  ];
-  if (hasHistory)
-    blocks.push(renderDetectableRegressionsTable(metricsWithHistory), renderDetectionTableLegend(metricsWithHistory));
+  const blocks = [lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n')];
+  if (hasHistory) blocks.push(...renderDetectionTableWithLegend(metricsWithHistory));
   for (const advice of forecast.advice) blocks.push(`💡 ${inlineTextToMarkdown(describeForecastAdvice(plan, advice))}`);
-  return [buildReportSection(null, blocks)];
+  if (!doesForecastNeedAttention(plan, forecast)) return [buildReportSection(title, blocks)];
+  return [buildReportSection(null, [inlineTextToMarkdown(boldText(title)), ...blocks])];
 };
 
 // --- False positives --------------------------------------------------------------
@@ -85,7 +126,8 @@ const describeBacktestResult = (
   );
   const failedMetricsNote =
     metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInlineText(metricTexts, ', ')}.`;
-  const summary = inlineText`Backtest: ${resultText}, and ${held} more held temporarily (${method}).${failedMetricsNote}${smallSampleNote}`;
+  const heldText = held === 0 ? '' : `, and ${held} more held temporarily`;
+  const summary = inlineText`Backtest: ${resultText}${heldText} (${method}).${failedMetricsNote}${smallSampleNote}`;
   if (!isTooMany) return [summary];
   return [inlineText`⚠️ ${summary}`, describeHowToReduceFalsePositives(backtest.remedies, metricsWithHistory)];
 };
@@ -152,7 +194,7 @@ const describeHistoricalFailureRate = ({ rates, unit, requests, ms }: MetricWith
   const [mainRate] = rates;
   const isCounted = mainRate?.bound === null;
   if (rates.every(({ failures }) => failures === 0))
-    return inlineText`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${formatHistoryLength(ms)}, so only a total failure can be forecast.`;
+    return inlineText`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${formatHistoryLength(ms)}.`;
   if (isCounted) return inlineText`of which ${formatRatio(mainRate.failureRatio)} fail.`;
   const slowRates = rates.map(
     ({ bound, failureRatio }) =>
@@ -166,7 +208,7 @@ const describeTotalFailureCost = ({ cost, rates }: MetricWithHistory): InlineTex
   if (cost === null) return inlineText`Not even a release that ${failureText} would be detected.`;
   const worstCaseText =
     formatCount(cost.mostRequests) === formatCount(cost.requests) ? '' : `, at most ${formatCount(cost.mostRequests)}`;
-  return inlineText`A release that ${failureText} would cost about ${formatFailureCost(cost)}${worstCaseText}.`;
+  return inlineText`A release that ${failureText} would be stopped after about ${formatFailureCost(cost)}${worstCaseText}.`;
 };
 
 const formatFailureCost = ({ requests, ms }: TotalFailureCost): string =>
@@ -176,61 +218,73 @@ const formatReductionInFailedRequests = (currentCost: TotalFailureCost, improved
 
 // --- Detectable regressions -------------------------------------------------------
 
-const renderDetectableRegressionsTable = (metricsWithHistory: readonly MetricWithHistory[]): string => {
+const renderDetectionTableWithLegend = (metricsWithHistory: readonly MetricWithHistory[]): readonly string[] => {
   const columns = metricsWithHistory.slice(0, MAX_METRIC_COLUMNS);
   const steps = columns[0]?.steps ?? [];
+  const titles = columns.map(({ name }) =>
+    inlineTextToMarkdown(inlineText`${inlineCode(truncateWithEllipsis(name, MAX_METRIC_NAME_LENGTH))} can detect`),
+  );
   const rows = steps.map(({ weight, ms }, index) => [
     String(index + 1),
     formatWeight(weight),
     formatDuration(ms),
-    ...columns.map((metric) => formatDetectableRegressions(metric.steps[index]?.sights ?? [])),
+    ...columns.map((metric) => formatDetectionLimits(metric, metric.steps[index]?.sights ?? [])),
   ]);
-  const wholePlanRow = ['', 'whole plan', formatDuration(steps.reduce((sum, { ms }) => sum + ms, 0))];
-  return markdownTable(
-    [
-      [
-        'Step',
-        'Weight',
-        'Duration',
-        ...columns.map(({ name }) =>
-          inlineTextToMarkdown(
-            inlineText`Detected by ${inlineCode(truncateWithEllipsis(name, MAX_METRIC_NAME_LENGTH))}`,
-          ),
-        ),
-      ],
-      ...rows,
-      [...wholePlanRow, ...columns.map((metric) => formatDetectableRegressions(metric.whole))],
-    ],
-    { align: ['r', 'r', 'r', ...columns.map(() => 'l')], alignDelimiters: false },
-  );
+  const totalDuration = formatDuration(steps.reduce((sum, { ms }) => sum + ms, 0));
+  if (steps.length > 1)
+    rows.push(['all', '', totalDuration, ...columns.map((metric) => formatDetectionLimits(metric, metric.whole))]);
+  const table = markdownTable([['Step', 'Weight', 'Duration', ...titles], ...rows], {
+    align: ['r', 'r', 'r', ...columns.map(() => 'l')],
+    alignDelimiters: false,
+  });
+
+  const notes = [...explainDetectionNotation(columns)];
+  const omittedCount = metricsWithHistory.length - columns.length;
+  const omittedText = omittedCount === 1 ? '1 more metric is' : `${omittedCount} more metrics are`;
+  if (omittedCount > 0) notes.push(`${omittedText} analysed but not in this table.`);
+  return notes.length === 0 ? [table] : [table, `<sub>${notes.join(' ')}</sub>`];
 };
 
-/**
- * Summarises which regression sizes a step detects reliably, possibly and not at all, such as `5x in 30s, 3x maybe, 2x
- * missed`.
- */
-const formatDetectableRegressions = (detections: readonly Detection[]): string => {
+/** The smallest regression that is detected reliably, the smallest that may be, and the largest that is missed. */
+type DetectionLimits = Readonly<Record<'reliable' | 'possible' | 'missed', Detection | undefined>>;
+
+const findDetectionLimits = (detections: readonly Detection[]): DetectionLimits => {
   const reliable = detections.find(({ isSure, ms }) => isSure && ms !== null);
   const smaller = detections.slice(0, reliable === undefined ? detections.length : detections.indexOf(reliable));
-  const possible = smaller.find(({ ms }) => ms !== null);
-  const missed = smaller.findLast(({ ms }) => ms === null);
+  return {
+    reliable,
+    possible: smaller.find(({ ms }) => ms !== null),
+    missed: smaller.findLast(({ ms }) => ms === null),
+  };
+};
+
+/** Returns a text such as `5x in 30s, 3x maybe, 2x missed`. */
+const formatDetectionLimits = ({ rates }: MetricWithHistory, detections: readonly Detection[]): string => {
+  const { reliable, possible, missed } = findDetectionLimits(detections);
+  const totalText = rates[0]?.bound === null ? '100% errors' : '100% slow';
+  const formatSize = ({ worse }: Detection): string => (worse === 'all' ? totalText : `${worse}x`);
   const clauses: string[] = [];
-  if (reliable !== undefined)
-    clauses.push(`${formatRegressionFactor(reliable.worse)} in ${formatDuration(reliable.ms ?? 0)}`);
-  if (possible !== undefined) clauses.push(`${formatRegressionFactor(possible.worse)} maybe`);
-  if (missed?.worse === 'all') clauses.push('not even a total failure');
-  else if (missed !== undefined) clauses.push(`${formatRegressionFactor(missed.worse)} missed`);
+  if (reliable !== undefined) clauses.push(`${formatSize(reliable)} in ${formatDuration(reliable.ms ?? 0)}`);
+  if (possible !== undefined) clauses.push(`${formatSize(possible)} maybe`);
+  if (missed !== undefined) clauses.push(missed.worse === 'all' ? 'nothing' : `${formatSize(missed)} missed`);
   return clauses.join(', ');
 };
 
-const formatRegressionFactor = (factor: RegressionFactor): string =>
-  factor === 'all' ? 'total failure' : `${factor}x`;
-
-const renderDetectionTableLegend = (metricsWithHistory: readonly MetricWithHistory[]): string => {
-  const omittedCount = metricsWithHistory.length - MAX_METRIC_COLUMNS;
-  const omittedText = omittedCount === 1 ? '1 more metric is' : `${omittedCount} more metrics are`;
-  const overflowNote = omittedCount > 0 ? ` ${omittedText} analysed but not in this table.` : '';
-  return `<sub>"2x in 40s": if a release fails twice as often as stable from the start of that step, it is rolled back within 40s in half of the cases, and within the step in 9 of 10. "maybe": within the step in about half. "whole plan": the regression is there from the first step.${overflowNote}</sub>`;
+/** Explains only the notation that the table uses, with examples from its cells. */
+const explainDetectionNotation = (columns: readonly MetricWithHistory[]): readonly string[] => {
+  const cells = columns
+    .flatMap(({ steps, whole }) => [...steps.map(({ sights }) => sights), whole])
+    .map(findDetectionLimits);
+  const factor = cells.flatMap((cell) => Object.values(cell)).find((limit) => typeof limit?.worse === 'number')?.worse;
+  const ms = cells.find(({ reliable }) => reliable !== undefined)?.reliable?.ms;
+  const notes: string[] = [];
+  if (factor !== undefined) notes.push(`"${factor}x": ${factor} times stable's rate, from the start of that step.`);
+  if (ms != null)
+    notes.push(
+      `"in ${formatDuration(ms)}": the median time to a rollback; 9 of 10 such releases are stopped within the row's duration.`,
+    );
+  if (cells.some(({ possible }) => possible !== undefined)) notes.push('"maybe": at least half are stopped.');
+  return notes;
 };
 
 // --- Suggested plan changes -------------------------------------------------------

@@ -1,7 +1,4 @@
-import { hasTooManyFalsePositives } from '../analysis/forecast/backtest.ts';
-import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
 import { hasConfigPosition } from '../findings/position.ts';
-import { getRollbackRisk } from '../findings/rollback-risk.ts';
 import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
 import { LOGS_METRIC_NAME } from '../model/logs.ts';
 import type { MetricSpec } from '../model/metric-spec.ts';
@@ -33,6 +30,7 @@ import { describeLoadFailure } from './load.ts';
 import { formatUtcTimeToMinute } from './numbers.ts';
 import { summariseStableOutage } from './outage.ts';
 import { buildControlCommandHeadline, buildUnchangedHeadline } from './overview.ts';
+import { buildPlanHeadline, selectRiskiestPlan } from './plan-headline.ts';
 import {
   countSkippedSteps,
   findMostUrgentWait,
@@ -101,66 +99,6 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
     default:
       return inlineText`${rollout.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${to}: ${statusText}`;
   }
-};
-
-/** Returns the plan's most important warning as a clause for the headline, or null if there is none. */
-const findMainPlanWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
-  const { placebo = null, metrics = [] } = foresight ?? {};
-  const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
-  if (plan.metrics.length === 0 && !plan.engine && !plan.load && !plan.judgement.logs)
-    return 'but only pod readiness is checked';
-  if (placebo?.kind === 'replayed' && hasTooManyFalsePositives(placebo.rolledBack, placebo.releases))
-    return 'but the backtest shows too many false positives';
-  if (decidingMetrics.length > 0 && decidingMetrics.every((metric) => metric.kind === 'known' && metric.cost === null))
-    return 'but not even a total failure would be detected';
-  const warnings = findings.filter(({ severity }) => severity === 'warning').length;
-  if (warnings === 0) return null;
-  return warnings === 1 ? 'with 1 warning' : `with ${warnings} warnings`;
-};
-
-const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
-  'too-little-traffic': 'too little user traffic to analyse it',
-  'pods-do-not-start': 'its pods cannot become ready',
-  'no-nodes': 'the nodes have no room for its pods',
-  'no-series': 'a metric would have no data for it',
-  metric: 'stable already fails a metric',
-  image: 'an image looks like a mistake',
-  check: 'stable does not pass a check',
-};
-
-/**
- * Finds the rollback that a pre-flight warning predicts, preferring a certain rollback to a possible one. A rollback
- * that a metric might cause is ignored if all metrics are in dry-run mode.
- */
-const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | null => {
-  const decidingMetrics = plan.judgement.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
-  const risks = findings
-    .flatMap((finding) => getRollbackRisk(finding) ?? [])
-    .filter(
-      ({ cause, isCertain }) =>
-        isCertain || decidingMetrics.length > 0 || (cause !== 'metric' && cause !== 'no-series'),
-    );
-  return risks.find(({ isCertain }) => isCertain) ?? risks[0] ?? null;
-};
-
-export const buildPlanHeadline = (outcome: RunOutcome & { readonly kind: 'planned' }): InlineText => {
-  const { plan, durationMs } = outcome.details;
-  const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
-  const { to } = formatOldAndNewVersion(plan);
-  const deployment = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
-  const risk = findPredictedRollback(outcome.details);
-  if (risk !== null)
-    return inlineText`⚠️ ${deployment}: plan: ${to} ${risk.isCertain ? 'would' : 'may'} be rolled back: ${RISK_TEXTS[risk.cause]}; nothing was changed`;
-  const warning = findMainPlanWarning(outcome.details);
-  const [icon, warningSuffix] = warning === null ? ['🟢', ''] : ['⚠️', `, ${warning}`];
-  return inlineText`${icon} ${deployment}: plan: ${to} can be released${warningSuffix}: ${steps}, at least ${formatDuration(durationMs)}; nothing was changed`;
-};
-
-/** In a release of several Deployments, the headline describes the plan that most needs attention. */
-const selectRiskiestPlan = (details: PlanDetails): PlanDetails => {
-  const { members = [], durationMs } = details;
-  const member = members.find(findPredictedRollback) ?? members.find(findMainPlanWarning);
-  return member === undefined ? details : { ...member, members, durationMs };
 };
 
 const listOtherMemberNames = (plan: Plan, members: readonly { readonly plan: Plan }[] = []): readonly string[] =>
@@ -455,13 +393,13 @@ const buildFirstReleaseHeadline = (
   const deployment = formatDeploymentInCluster(subject.deployment, cluster);
   if (application !== undefined && application.isFirst !== true) {
     if (status === 'planned')
-      return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary; nothing was changed`;
+      return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary`;
     if (status === 'promoted')
       return inlineText`🟢 ${deployment}: applied without a canary, because its pods do not change`;
     return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: ${formatReasonClause(reason, now)}`;
   }
   if (status === 'planned')
-    return inlineText`⚪ ${deployment}: plan: it does not exist yet and would be created without canary analysis; nothing was changed`;
+    return inlineText`⚪ ${deployment}: plan: it does not exist yet and would be created without canary analysis`;
   if (status === 'promoted')
     return inlineText`🟢 ${deployment}: first release: created and ready, without canary analysis`;
   return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: first release: ${formatReasonClause(reason, now)}`;

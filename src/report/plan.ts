@@ -20,10 +20,11 @@ import { isStableUpdatedInPlace } from '../rollout/machine/phases/in-place.ts';
 import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../util/format.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
+import { describeConfigChanges } from './config-changes.ts';
 import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { buildForecastSections } from './forecast.ts';
+import { buildForecastSections, summariseForecast } from './forecast.ts';
 import { buildGroupPlanSection } from './group.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
@@ -33,11 +34,12 @@ import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-dia
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
-import { formatCohortOrMirrorSuffix, formatOldAndNewVersion, listRouteDisplayNames } from './subject.ts';
+import { formatCohortOrMirrorSuffix, formatOldAndNewVersion, hasNewImage, listRouteDisplayNames } from './subject.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
 
 /** Shows each query as it will be sent, and each threshold as it will be applied. */
-const buildQueriesAndThresholdsSection = ({ metrics, target, judgement }: Plan): ReportSection | null => {
+const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
+  const { metrics, target, judgement } = plan;
   const blocks: string[] = [];
   const remainingPlaceholders = new Set<string>();
   for (const metric of metrics) {
@@ -57,6 +59,9 @@ const buildQueriesAndThresholdsSection = ({ metrics, target, judgement }: Plan):
   if (remainingPlaceholders.has('window'))
     notes.push(inlineText`${inlineCode('{{window}}')} becomes the time since the weight was verified.`);
   blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
+  if (plan.engine === undefined)
+    for (const line of [describeDirectScraping(plan), describePlannedPodHealthCheck(plan)])
+      if (line !== null) blocks.push(inlineTextToMarkdown(line));
   return buildReportSection(inlineText`Queries and thresholds`, blocks);
 };
 
@@ -135,7 +140,7 @@ const formatProviderDelaySuffix = (plan: Plan, step: number): string => {
  * Describes the delay of a metrics provider that reports in time buckets, and how many API requests the release sends
  * to it.
  */
-const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly string[] => {
+const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly InlineText[] => {
   const provider = plan.metrics.find((metric) => metric.store !== undefined)?.store;
   if (provider === undefined) return [];
   const { name, bucketMs, delayMs, requests } = provider;
@@ -148,40 +153,89 @@ const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly stri
   return [
     inlineText`${inlineCode(`store: ${name}`)} counts in buckets of ${formatDuration(bucketMs)}, each read ${formatDuration(delayMs)} after it ends. ${waitText}`,
     inlineText`It gets ${formatCount(requests)} ${requests === 1 ? 'request' : 'requests'} every ${formatDuration(bucketMs)}: about ${formatCount(totalRequests)} for this release.`,
-  ].map(inlineTextToMarkdown);
+  ];
 };
 
 /**
- * Builds the report of `command: plan`. It covers the findings, steps, duration, peak pods, queries and thresholds,
- * forecast, planned changes and RBAC permissions.
+ * Builds the report of `command: plan`. The findings and a list of the main facts are always visible. Notes, queries,
+ * a sound forecast, writes and RBAC permissions are collapsed.
  */
 export const buildPlanReportSections = (details: PlanDetails): readonly (ReportSection | null)[] => {
   const { plan, members } = details;
   const watchdogRoles = (members ?? [details]).flatMap(({ watchdogRole }) => watchdogRole ?? []);
-  return [
+  const facts = [
+    renderBulletList(describeConfigChanges(details)),
+    buildHelmOrApplyChangesSection(plan.target.application)?.body,
+    members ? null : renderBulletList(summariseCanaryPlan(details)),
+    renderBulletList([describeWhatIsNotChecked(details)]),
+  ];
+  const sections = [
     members ? buildGroupPlanSection(details) : buildReportSection(null, [renderPlanNameAndVersionsLine(plan)]),
     ...buildFindingSections(details.findings),
-    buildHelmOrApplyChangesSection(plan.target.application),
+    buildReportSection(null, [facts.filter(Boolean).join('\n')]),
     ...(members?.map(buildMemberPlanSection) ?? buildCanaryPlanSections(details)),
     ...buildRbacSections({ role: details.role, watchdogRole: watchdogRoles.join('---\n') || null }),
-  ];
+  ].filter((section) => section !== null);
+  // In a job summary, a section without a title would appear to belong to the heading above it.
+  return [...sections.filter(({ title }) => title === null), ...sections.filter(({ title }) => title !== null)];
 };
 
+const renderBulletList = (lines: readonly InlineText[]): string =>
+  lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n');
+
+/** A dry run starts no pod, and the action does not contact the registry. */
+const describeWhatIsNotChecked = (details: PlanDetails): InlineText =>
+  (details.members ?? [details]).some(({ plan }) => hasNewImage(plan))
+    ? inlineText`Not checked: whether the image exists and its pods start`
+    : inlineText`Not checked: whether the new pods start`;
+
 const buildMemberPlanSection = (member: PlanDetails): ReportSection | null =>
-  buildReportSection(
-    inlineText`Plan for ${member.plan.target.deployment}`,
-    buildCanaryPlanSections(member).map((section) => section?.body ?? null),
-  );
+  buildReportSection(inlineText`Plan for ${member.plan.target.deployment}`, [
+    renderBulletList(summariseCanaryPlan(member)),
+    ...buildCanaryPlanSections(member).map((section) => section?.body ?? null),
+  ]);
+
+const summariseCanaryPlan = ({ plan, peak, foresight, durationMs }: PlanDetails): readonly InlineText[] =>
+  [
+    summariseUniformSteps(plan),
+    peak === null ? null : inlineText`Capacity: up to ${describePeakResources(peak)}`,
+    summariseMetrics(plan),
+    summariseForecast(plan, foresight),
+    ...describeProviderDelayAndCost(plan, durationMs),
+    ...describeRolloutPolicies(plan),
+  ].filter((line) => line !== null);
+
+const MAX_SUMMARISED_STEPS = 12;
+const MAX_SUMMARISED_METRICS = 6;
+
+/** Returns null if the steps differ in more than their weight, and so need the table. */
+const summariseUniformSteps = (plan: Plan): InlineText | null => {
+  const { steps } = plan;
+  const intervalMs = steps[0]?.intervalMs ?? 0;
+  const isOrdinary = (step: PlannedStep, index: number): boolean =>
+    step.intervalMs === intervalMs &&
+    !step.approval &&
+    formatCohortOrMirrorSuffix(step) === '' &&
+    computeMinHoldForProviderDelay(plan, index) === 0;
+  if (intervalMs === 0 || steps.length > MAX_SUMMARISED_STEPS || !steps.every(isOrdinary)) return null;
+  return inlineText`Steps: ${steps.map(formatPlannedWeight).join(' → ')}, for ${formatDuration(intervalMs)}${steps.length > 1 ? ' each' : ''}`;
+};
+
+const summariseMetrics = ({ metrics }: Plan): InlineText | null => {
+  if (metrics.length === 0) return null;
+  const names = metrics
+    .slice(0, MAX_SUMMARISED_METRICS)
+    .map(({ name, dryRun }) => inlineText`${inlineCode(name)}${dryRun ? ' (dry run)' : ''}`);
+  if (metrics.length > names.length) names.push(inlineText`${metrics.length - names.length} more`);
+  return inlineText`Metrics: ${joinInlineText(names, ' · ')}`;
+};
 
 const buildCanaryPlanSections = (details: PlanDetails): readonly (ReportSection | null)[] => [
-  buildReportSection(null, [renderPlannedStepsTable(details.plan)]),
-  buildReportSection(null, [
-    `A healthy release takes at least ${formatDuration(details.durationMs)}${details.peak === null ? '' : ` and runs up to ${describePeakResources(details.peak)}`}.`,
-    ...describeProviderDelayAndCost(details.plan, details.durationMs),
-    ...describeRolloutPolicies(details.plan),
+  buildReportSection(summariseUniformSteps(details.plan) === null ? null : inlineText`Steps`, [
+    renderPlannedStepsTable(details.plan),
   ]),
-  buildQueriesAndThresholdsSection(details.plan),
   ...buildForecastSections(details.plan, details.foresight),
+  buildQueriesAndThresholdsSection(details.plan),
   buildReportSection(inlineText`Planned changes`, [renderPlannedChangesTable(details)]),
 ];
 
@@ -203,9 +257,8 @@ const describePeakResources = ({ pods, cpu, memory }: PeakResources): string => 
   const requests: string[] = [];
   if (cpu !== null) requests.push(formatResourceAmount('cpu', cpu));
   if (memory !== null) requests.push(formatResourceAmount('memory', memory));
-  const requestsText =
-    requests.length === 0 ? 'which request no CPU or memory' : `which request ${requests.join(' and ')}`;
-  return `${pods} canary and stable pods at a time, ${requestsText}`;
+  const requestsText = requests.length === 0 ? '' : `, which request ${requests.join(' and ')}`;
+  return `${pods} canary and stable pods at a time${requestsText}`;
 };
 
 const renderPlanNameAndVersionsLine = ({ target, run, fromImages, ...plan }: Plan): string => {
@@ -223,13 +276,11 @@ const renderPlanNameAndVersionsLine = ({ target, run, fromImages, ...plan }: Pla
  * Describes the plan's pauses, approvals, checks and promotion, and whether a watchdog returns traffic if the runner is
  * lost.
  */
-const describeRolloutPolicies = (plan: Plan): readonly string[] => {
-  if (plan.engine !== undefined) return [inlineTextToMarkdown(describeWhatExternalControllerRuns(plan, plan.engine))];
+const describeRolloutPolicies = (plan: Plan): readonly InlineText[] => {
+  if (plan.engine !== undefined) return [describeWhatExternalControllerRuns(plan, plan.engine)];
   const lines = [
     describePlannedJobEnd(plan),
     describePlannedApprovals(plan),
-    describeDirectScraping(plan),
-    describePlannedPodHealthCheck(plan),
     describePlannedLogsCheck(plan),
     describeInPlacePromotion(plan),
     doesHelmRunLast(plan) ? inlineText`Helm runs last, once stable has the new version and all traffic.` : null,
@@ -239,7 +290,7 @@ const describeRolloutPolicies = (plan: Plan): readonly string[] => {
     ...describePlannedCheckWorkflows(plan),
     describePlannedWatchdog(plan),
   ];
-  return lines.filter((line) => line !== null).map(inlineTextToMarkdown);
+  return lines.filter((line) => line !== null);
 };
 
 const describePlannedSmokeTests = ({ smoke = [], abilities }: Plan): InlineText | null => {

@@ -3,6 +3,7 @@ import { getFindingAdvice } from '../findings/advice-by-reason.ts';
 import type { Finding } from '../findings/finding.ts';
 import { withRuleId } from '../findings/finding.ts';
 import { type ConfigFinding, hasConfigPosition } from '../findings/position.ts';
+import { getRollbackRisk } from '../findings/rollback-risk.ts';
 import type { RunOutcome } from '../model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
@@ -47,19 +48,32 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
   return [markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), overflowNote];
 };
 
-/** Lists errors first, then warnings. Notes go into a collapsed section. */
-export const buildFindingSections = (findings: readonly Finding[]): readonly (ReportSection | null)[] => {
-  const errorsAndWarnings = [
+/** Merges findings that differ only in their location, such as the same warning for each metric of a preset. */
+export const mergeRepeatedFindings = (findings: readonly Finding[]): readonly Finding[] => {
+  const groups = Map.groupBy(findings, ({ rule, severity, message, advice, allow }) =>
+    JSON.stringify([rule, severity, message, advice, allow]),
+  );
+  return [...groups.values()].flatMap((group) => {
+    const where = [...new Set(group.map((finding) => finding.where))].join(', ');
+    return group[0] === undefined ? [] : [{ ...group[0], where }];
+  });
+};
+
+/** Lists errors first, then warnings. Notes are collapsed, unless they predict a rollback, as a plan's headline does. */
+export const buildFindingSections = (allFindings: readonly Finding[]): readonly (ReportSection | null)[] => {
+  const findings = mergeRepeatedFindings(allFindings);
+  const visibleFindings = [
     ...findings.filter(({ severity }) => severity === 'error'),
     ...findings.filter(({ severity }) => severity === 'warning'),
+    ...findings.filter((finding) => finding.severity === 'note' && getRollbackRisk(finding) !== null),
   ];
   const overflowNote =
-    errorsAndWarnings.length > MAX_FINDINGS_SHOWN
-      ? buildReportSection(null, [`and ${errorsAndWarnings.length - MAX_FINDINGS_SHOWN} more findings`])
+    visibleFindings.length > MAX_FINDINGS_SHOWN
+      ? buildReportSection(null, [`and ${visibleFindings.length - MAX_FINDINGS_SHOWN} more findings`])
       : null;
-  const notes = findings.filter(({ severity }) => severity === 'note').slice(0, MAX_FINDINGS_SHOWN);
+  const notes = findings.filter((finding) => !visibleFindings.includes(finding)).slice(0, MAX_FINDINGS_SHOWN);
   return [
-    ...errorsAndWarnings
+    ...visibleFindings
       .slice(0, MAX_FINDINGS_SHOWN)
       .map((finding) => buildReportSection(null, renderFindingWithAdvice(finding))),
     overflowNote,

@@ -97,7 +97,7 @@ describe.concurrent('cluster capacity', () => {
       const release = await shop.release({ command: 'plan', allow: 'ResourceQuota/team' });
 
       expectStatus(release, 'planned', 'planned', 0);
-      expect(release.summary).toMatch(/up to 7 canary and stable pods at a time, which request no CPU or memory/);
+      expect(release.summary).toMatch(/up to 7 canary and stable pods at a time$/m);
       expectFinding(release, 'quota-exceeded', 'warning', '`allow: ResourceQuota/team`');
       expectFinding(release, 'node-capacity', 'warning', /\b4 (\w+ )?pods/);
     }),

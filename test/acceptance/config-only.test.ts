@@ -25,6 +25,9 @@ test.each(TEAM_TOOLS)('`%s` names the keys of a config-only release and of its r
 
     expectStatus(release, 'promoted', 'completed', 0);
     expect(release.summary).toContain('`1.1` (config: `MODE`, `KEY`, `TOKEN`)');
+    expect(release.summary).toContain(
+      '`MODE` in ConfigMap settings; `KEY` in Secret mail; `TOKEN` in env of container app',
+    );
     expect(team.github.statuses.at(-1)?.description).toContain('1.1 (config: MODE, KEY, TOKEN)');
 
     const rollback = await team.release({ ...(tool === 'helm' && team.toInputs(next)), command: 'rollback' });

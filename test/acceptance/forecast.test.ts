@@ -42,10 +42,10 @@ describe('`plan` with metrics history', () => {
     const [comment] = shop.github.comments.map(({ body }) => body);
 
     expect(release.code).toBe(0);
-    expect(comment).toContain('**Forecast from the last 20m of stable**');
+    expect(comment).toContain('Forecast from the last 20m of stable');
     expect(comment).toMatch(/Backtest: \d of 18 A\/A runs would have been rolled back/);
     expect(comment).toMatch(/\| 1 \| 5% \| 1m \| 10x in \d+s/);
-    expect(comment).toMatch(/would cost about 2\d requests in 5s/);
+    expect(comment).toMatch(/would be stopped after about 2\d requests in 5s/);
   });
 
   test('includes the backtest in the summary, the log and `result`', () => {

@@ -45,7 +45,7 @@ describe('`command: plan`', () => {
   test('`plan` reports the steps, their duration and the peak number of pods', () => {
     expect(release.summary).toMatch(/\| 1 \| 5% \| 30s \| 1 \|/);
     expect(release.summary).toMatch(/\| 3 \| 50% \| 30s \| 2 \|/);
-    expect(release.summary).toMatch(/takes at least 1m\d+s/);
+    expect(release.summary).toMatch(/3 steps, at least 1m\d+s/);
     expect(release.summary).toMatch(/up to \d canary and stable pods at a time/);
   });
 

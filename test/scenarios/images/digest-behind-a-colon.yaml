@@ -5,4 +5,4 @@ with:
   image: ghcr.io/acme/web:sha256:3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e
   command: plan
 ends: planned planned
-shows: ["sha256:3f9a1c7e3f9a can be released"]
+shows: ["sha256:3f9a1c7e3f9a passed pre-flight"]

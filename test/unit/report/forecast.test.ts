@@ -190,8 +190,32 @@ describe('the forecast in a plan report', () => {
 
   test('includes the forecast in the job summary', () => {
     expect(renderJobSummary(buildPlannedOutcome(buildForecast()), RENDER_OPTIONS)).toContain(
-      '**Forecast from the last 3h of stable',
+      'Forecast from the last 3h of stable',
     );
+  });
+
+  const missed = buildDetections(['all', null, false]);
+  const slowForecast = { ...errorsForecast, steps: buildStepDetections(missed, missed) };
+
+  test.each([
+    ['only latency would detect a regression', { ...slowForecast, whole: missed, cost: null }],
+    ['no single step would detect it', slowForecast],
+    ['stable had no requests', buildUnknownForecast({ kind: 'idle' })],
+  ])('warns of a total failure in the headline, and expands the forecast, if %s', (_title, errors) => {
+    const forecast = buildForecast({ metrics: [errors, { ...latencyForecast, dryRun: false }] });
+    const comment = renderPullRequestComment(buildPlannedOutcome(forecast), RENDER_OPTIONS);
+
+    expect(comment).toMatch(/^### ⚠️.*total failure/);
+    expect(comment.split('<details>')[0]).toContain('Forecast');
+  });
+
+  test.each(['calm', 'never-failed'])('explains only notation that the table of the "%s" forecast uses', (name) => {
+    const summary = renderJobSummary(buildPlannedOutcome(FORECAST_FIXTURES[name] ?? null), RENDER_OPTIONS);
+    const [table = '', legend = ''] = summary.slice(summary.indexOf('can detect |')).split('\n\n');
+    const terms = [...legend.matchAll(/"([^"]+)":/g)].map(([, term]) => term);
+
+    expect(terms).not.toEqual([]);
+    for (const term of terms) expect(table).toContain(term);
   });
 
   test('advises a factor for uneven intervals, and an `interval` value for equal ones', () => {

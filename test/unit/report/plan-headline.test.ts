@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/findings/finding.ts';
 import { withRollbackRisk } from '../../../src/findings/rollback-risk.ts';
 import type { Plan } from '../../../src/model/plan.ts';
-import { buildPlanHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToMarkdown } from '../../../src/report/inline.ts';
+import { buildPlanHeadline } from '../../../src/report/plan-headline.ts';
 import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
 const buildWarning = (code: Finding['code']): Finding => createFinding('rbac-unreadable', '', '', null, { code });
@@ -28,8 +28,8 @@ const renderPlanHeadline = (findings: readonly Finding[], plan: Plan = PLAN): st
     }),
   );
 
-test('the plan headline says "can be released" if no warning predicts a rollback', () => {
-  expect(renderPlanHeadline(HARMLESS_WARNINGS)).toContain('can be released');
+test('the plan headline says "passed pre-flight" if no warning predicts a rollback', () => {
+  expect(renderPlanHeadline(HARMLESS_WARNINGS)).toContain('passed pre-flight');
 });
 
 test.each([
@@ -50,5 +50,26 @@ test('the plan headline reports a certain rollback in preference to a possible o
 test('the plan headline predicts no rollback for a dry-run metric', () => {
   const plan = buildThreeStepPlan({ metrics: [{ ...COUNTED_ERROR_METRIC, dryRun: true }] });
 
-  expect(renderPlanHeadline([buildWarning('metric-failed')], plan)).toContain('can be released');
+  expect(renderPlanHeadline([buildWarning('metric-failed')], plan)).toContain('passed pre-flight');
+});
+
+test.each<[string, Partial<Plan>]>([
+  ['no metrics', { metrics: [] }],
+  ['only dry-run metrics', { metrics: [{ ...COUNTED_ERROR_METRIC, dryRun: true }] }],
+  ['`mode: dry-run`', { judgement: { ...PLAN.judgement, mode: 'dry-run' } }],
+])('the headline of a plan with %s warns of a total failure, whatever else is reported', (_title, changes) => {
+  const risk = withRollbackRisk(buildWarning('invalid-config'), 'no-nodes');
+
+  for (const findings of [[], HARMLESS_WARNINGS, [risk]])
+    expect(renderPlanHeadline(findings, { ...PLAN, ...changes })).toMatch(/^⚠️.*total failure/);
+});
+
+test('the plan headline counts the same warning about two metrics once', () => {
+  const findings = ['errors', 'latency'].map((where) => createFinding('metrics-no-history', where, 'No history.'));
+
+  expect(renderPlanHeadline(findings)).toContain('1 warning');
+});
+
+test('the plan headline stays green with a short `progressDeadlineSeconds`', () => {
+  expect(renderPlanHeadline([createFinding('progress-deadline-short', '', '')])).toMatch(/^🟢/);
 });

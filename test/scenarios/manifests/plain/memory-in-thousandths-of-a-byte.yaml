@@ -35,4 +35,4 @@ files:
 ends: planned planned
 rules: [container-memory-unit, preset-auto-selected]
 shows: [would be rolled back, 512Mi]
-hides: [can be released]
+hides: [passed pre-flight]

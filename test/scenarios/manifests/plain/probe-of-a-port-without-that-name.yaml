@@ -34,7 +34,7 @@ files:
 ends: planned planned
 rules: [preset-auto-selected, probe-port-undeclared]
 shows: [would be rolled back, "port `http`"]
-hides: [can be released]
+hides: [passed pre-flight]
 ---
 kind: Deployment
 spec:

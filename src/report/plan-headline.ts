@@ -1,0 +1,87 @@
+// Builds the first line of a plan, which names the plan's most serious weakness.
+
+import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
+import { getRollbackRisk } from '../findings/rollback-risk.ts';
+import type { PlanDetails, RunOutcome } from '../model/outcome.ts';
+import { formatDuration } from '../util/format.ts';
+import { findForecastBlindSpot, hasBacktestFailed } from './forecast.ts';
+import { type InlineText, inlineText } from './inline.ts';
+import { mergeRepeatedFindings } from './rejected.ts';
+import { formatDeploymentInCluster, formatOldAndNewVersion } from './subject.ts';
+
+/** Returns a clause that says why a canary that fails every request might be promoted, or null if it would not be. */
+const findBlindSpot = ({ plan, foresight }: PlanDetails): string | null => {
+  if (plan.engine !== undefined) return null;
+  const { mode, logs } = plan.judgement;
+  const hasChecks = (plan.smoke?.length ?? 0) + (plan.workflows?.length ?? 0) > 0;
+  const undetected = hasChecks ? 'only its checks can detect a total failure' : 'it cannot detect a total failure';
+  if (mode === 'dry-run') return 'its analysis is a dry run, which would not stop a total failure';
+  if (plan.load === undefined && logs?.dryRun !== false) {
+    const decidingMetrics = plan.metrics.filter(({ dryRun }) => !dryRun);
+    if (plan.metrics.length === 0 && logs === undefined) return `${undetected}: no metrics are analysed`;
+    if (decidingMetrics.length === 0) return `${undetected}: every metric is a dry run`;
+    if (decidingMetrics.every(({ kind }) => kind === 'latency')) return `${undetected}: no metric counts errors`;
+  }
+  return findForecastBlindSpot(plan, foresight);
+};
+
+/** Returns the plan's most important warning as a clause for the headline, or null if there is none. */
+const findMainPlanWarning = (details: PlanDetails): string | null => {
+  const blindSpot = findBlindSpot(details);
+  if (blindSpot !== null) return `but ${blindSpot}`;
+  if (hasBacktestFailed(details.foresight)) return 'but the backtest shows too many false positives';
+  const findings = details.findings.filter(({ severity }) => severity === 'warning');
+  const count = mergeRepeatedFindings(findings).length;
+  if (count === 0) return null;
+  return count === 1 ? 'with 1 warning' : `with ${count} warnings`;
+};
+
+const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
+  'too-little-traffic': 'too little user traffic to analyse it',
+  'pods-do-not-start': 'its pods cannot become ready',
+  'no-nodes': 'the nodes have no room for its pods',
+  'no-series': 'a metric would have no data for it',
+  metric: 'stable already fails a metric',
+  image: 'an image looks like a mistake',
+  check: 'stable does not pass a check',
+};
+
+/**
+ * Finds the rollback that a pre-flight warning predicts, preferring a certain rollback to a possible one. A rollback
+ * that a metric might cause is ignored if all metrics are in dry-run mode.
+ */
+const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | null => {
+  const decidingMetrics = plan.judgement.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
+  const risks = findings
+    .flatMap((finding) => getRollbackRisk(finding) ?? [])
+    .filter(
+      ({ cause, isCertain }) =>
+        isCertain || decidingMetrics.length > 0 || (cause !== 'metric' && cause !== 'no-series'),
+    );
+  return risks.find(({ isCertain }) => isCertain) ?? risks[0] ?? null;
+};
+
+export const buildPlanHeadline = ({ details }: RunOutcome & { readonly kind: 'planned' }): InlineText => {
+  const { plan, durationMs } = details;
+  const deployment = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
+  const subject = inlineText`${deployment}: plan for ${formatOldAndNewVersion(plan).to}`;
+  const risk = findPredictedRollback(details);
+  if (risk?.isCertain) return inlineText`⚠️ ${subject}: the release would be rolled back: ${RISK_TEXTS[risk.cause]}`;
+  if (risk !== null) {
+    const blindSpot = findBlindSpot(details);
+    const suffix = blindSpot === null ? '' : ` · ${blindSpot}`;
+    return inlineText`⚠️ ${subject}: the release may be rolled back: ${RISK_TEXTS[risk.cause]}${suffix}`;
+  }
+  const warning = findMainPlanWarning(details);
+  const [icon, warningSuffix] = warning === null ? ['🟢', ''] : ['⚠️', `, ${warning}`];
+  const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
+  return inlineText`${icon} ${subject} passed pre-flight${warningSuffix} · ${steps}, at least ${formatDuration(durationMs)}`;
+};
+
+/** In a release of several Deployments, the headline describes the plan that most needs attention. */
+export const selectRiskiestPlan = (details: PlanDetails): PlanDetails => {
+  const { members = [], durationMs } = details;
+  const member =
+    members.find(findPredictedRollback) ?? members.find(findBlindSpot) ?? members.find(findMainPlanWarning);
+  return member === undefined ? details : { ...member, members, durationMs };
+};
