@@ -25,6 +25,7 @@ import { finishRolloutInPostStep } from './post-step.ts';
 import { recoverRolloutsOfEarlierRuns, runCanaryRelease } from './release.ts';
 import type { ReleaseInput } from './release-input.ts';
 import { addGroupOfLastRelease } from './rollback-group.ts';
+import { buildSearchScope, withScopeIfNothingFound } from './search-scope.ts';
 import { runStatusCommand } from './status.ts';
 import { runSweepCommand } from './sweep.ts';
 
@@ -84,7 +85,7 @@ export const runReleaseCommand = async (
   adapters: Adapters,
   request: Pick<ReleaseInput, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
 ): Promise<JobResult> => {
-  const { deployment, followed } = request.spec;
+  const { deployment } = request.spec;
   const namespace =
     request.spec.namespace ?? (await adapters.files.findNamespace(deployment)) ?? adapters.cluster.defaultNamespace;
   const configured: ReleaseCommandInput = {
@@ -93,6 +94,16 @@ export const runReleaseCommand = async (
     rolloutId: host.identity.rolloutId,
     store: adapters.openStateStore({ namespace, deployment }),
   };
+  const result = await runReleaseInNamespace(host, configured, namespace);
+  return withScopeIfNothingFound(result, buildSearchScope(adapters.cluster, { ...request.spec, namespace }));
+};
+
+const runReleaseInNamespace = async (
+  host: Host,
+  configured: ReleaseCommandInput,
+  namespace: string,
+): Promise<JobResult> => {
+  const { followed } = configured.spec;
   if (followed !== undefined) return runReleaseRequiringFlaggerOrArgo(host, configured, namespace, followed.otherwise);
 
   const groupSpec = await addGroupOfLastRelease(configured, namespace);
@@ -187,13 +198,18 @@ export const runControlCommand = async (
     ...input,
     spec: controllerSpec === null || isReleaseSpec(controllerSpec) ? spec : controllerSpec,
   };
+  const scope = buildSearchScope(adapters.cluster, input.spec);
   if (command !== 'status' && command !== 'sweep') {
     const sendToExternalController = async (): Promise<JobResult | null> =>
       engine === 'none' ? null : sendCommandToController(followedInput, command);
-    return sendRolloutCommand(input, command, input.run, sendToExternalController);
+    return withScopeIfNothingFound(
+      await sendRolloutCommand(input, command, input.run, sendToExternalController),
+      scope,
+    );
   }
   const nativeResult = await (command === 'status' ? runStatusCommand(input) : runSweepCommand(input));
-  return engine === 'none' ? nativeResult : withControllerReleases(followedInput, nativeResult);
+  const result = engine === 'none' ? nativeResult : await withControllerReleases(followedInput, nativeResult);
+  return withScopeIfNothingFound(result, scope);
 };
 
 /** Finishes the rollout of a process that was killed before it could do so itself. */

@@ -26,6 +26,7 @@ export type RunOutcome =
       readonly reason: Reason;
       readonly findings: readonly Finding[];
       readonly subject: ReleaseSubject | null;
+      readonly searched?: SearchScope;
     }
   | {
       readonly kind: 'unchanged';
@@ -44,6 +45,7 @@ export type RunOutcome =
       readonly reason: Reason;
       readonly rollouts: readonly RolloutEntry[];
       readonly failed: boolean;
+      readonly searched?: SearchScope;
     }
   | { readonly kind: 'planned'; readonly reason: Reason; readonly details: PlanDetails }
   | FirstRelease
@@ -101,6 +103,15 @@ export interface RolloutEntry {
   readonly note: string | null;
   /** True if the state cannot be read, or if `command: sweep` could not recover the rollout or found it halted. */
   readonly failed: boolean;
+}
+
+/** The place where a command looked. An outcome has it only if the command found nothing there. */
+export interface SearchScope {
+  readonly server: string;
+  /** The namespace, or `*` for all. */
+  readonly namespace: string;
+  /** Empty if the command covered all Deployments. */
+  readonly deployments: readonly string[];
 }
 
 export interface ReleaseSubject {

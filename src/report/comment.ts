@@ -52,6 +52,7 @@ import { renderPreviewInstructions } from './preview.ts';
 import { buildFindingSections, buildRejectionSections } from './rejected.ts';
 import { buildResponseBreakdownSection } from './responses.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
+import { buildSearchScopeSection } from './searched.ts';
 import { renderDryRunResults, renderRolloutNameAndVersionsLine, renderRolloutStatusParagraphs } from './sections.ts';
 import { findReportedRollout, type ReportSubject } from './subject.ts';
 import { renderStepTable } from './table.ts';
@@ -88,9 +89,11 @@ export const renderJobSummary = (subject: ReportSubject, options: ReportOptions)
 export const buildReportDocument = (subject: ReportSubject, options: ReportOptions): ReportDocument => ({
   actionUrl: options.actionUrl ?? null,
   headline: renderHeadlineMarkdown(subject, options.now, options.cluster),
-  sections: [buildOtherClusterSection(options.others ?? []), ...buildReportSections(subject, options)].filter(
-    (part) => part !== null,
-  ),
+  sections: [
+    buildOtherClusterSection(options.others ?? []),
+    buildSearchScopeSection(subject),
+    ...buildReportSections(subject, options),
+  ].filter((part) => part !== null),
 });
 
 const buildReportSections = (subject: ReportSubject, options: ReportOptions): readonly (ReportSection | null)[] => {
