@@ -98,7 +98,7 @@ export const sendRolloutCommand = async (
     if (isWorkflowRerun(run) && (await wasReleaseAlreadyPromoted(commandContext)))
       return buildAlreadyPromotedResult(commandContext);
     const externalResult = await sendToExternalController();
-    return externalResult ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
+    return externalResult ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
   }
 
   const refuse = (reason: string): JobResult => rejectCommand(input, 'command-refused', formatCommandRejection(reason));
@@ -164,8 +164,10 @@ const rejectCommand = (
   text: string,
 ): JobResult => toJobResult(buildRejectedRunOutcome(code, text, buildCommandTargetForReport(input)));
 
-const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string =>
-  `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
+const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
+  const state = `No rollout of ${target.namespace}/${target.deployment} is in progress`;
+  return name === 'abort' ? `${state}. To undo a promoted release, run \`command: rollback\`` : state;
+};
 
 /**
  * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. That run
@@ -262,12 +264,19 @@ const HOLDER_RESPONSE_TIMEOUT_MS: Ms = 6_000;
  */
 const COMMAND_TIMEOUT_MS: Ms = 90_000;
 
+const APPLIED_COMMAND_TEXTS: Readonly<Record<CommandName, string>> = {
+  pause: 'The rollout is paused, and its analysis continues',
+  resume: 'The rollout continues',
+  promote: 'The rollout skips its remaining steps, and promotes',
+  abort: 'The rollout is aborted, and returns all traffic to the old version',
+};
+
 const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {
   const { input, store, name } = commandContext;
   const { raw: _raw, ...command } = buildRolloutCommand(input, name);
   const handOverResult = await store.submitCommand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
   if (handOverResult.kind === 'missing')
-    return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext.target));
+    return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
   if (handOverResult.kind !== 'ok') return rejectCommandForApiError(input, handOverResult, 'the command');
   const giveUpAt = input.clock.now() + COMMAND_TIMEOUT_MS;
   while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
@@ -304,8 +313,7 @@ const waitForLockHolderResponse = async (commandContext: CommandContext, until: 
     if (commandRecord !== undefined) {
       if (commandRecord.refused !== null)
         return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.refused));
-      const text = 'The run that controls the rollout has applied the command';
-      return buildCommandAcceptedResult(commandContext, rollout, text);
+      return buildCommandAcceptedResult(commandContext, rollout, APPLIED_COMMAND_TEXTS[commandContext.name]);
     }
     await input.clock.sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
   }
@@ -335,7 +343,7 @@ const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending
     (saved) => chooseCommandTakeoverAction(commandContext, saved, isPending),
     createContextForRollout,
   );
-  if (takeover.kind === 'none') return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
+  if (takeover.kind === 'none') return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
   if (takeover.kind === 'held')
     return rejectCommand(input, 'lock-held', `Another run controls the rollout (${takeover.runUrl ?? takeover.by})`);
   if (takeover.kind !== 'taken') return rejectCommand(input, 'command-refused', takeover.why);

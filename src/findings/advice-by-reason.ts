@@ -15,7 +15,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
     "Read the canary's logs and release a fixed version. If the check is wrong, correct it. If the check could not run, release again",
   'metric-no-data':
     'Check that users reach the canary and that it is scraped (`command: plan` tests each metric). With little traffic, use longer intervals or larger weights. On a staging cluster without users, add `on-no-data: ignore` to the metric, which promotes a version that the metric could not analyse',
-  'canary-not-ready': 'Fix the error that the pods report (`pod-logs: summary` shows their logs), and release again',
+  'canary-not-ready': 'Fix the error that the pods report, and release again',
   'watchdog-not-ready':
     "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",
   'weight-not-confirmed': 'Check the route status and the logs of its controller, and release again',

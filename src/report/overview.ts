@@ -304,7 +304,8 @@ export const formatVersionChangeCell = (rollout: Rollout | null): InlineText => 
 const describeWhoRunsRollout = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): InlineText => {
   const run = runUrl === null ? null : (buildWorkflowRunLink(runUrl) ?? inlineText`${runUrl}`);
   if (rollout?.plan.engine !== undefined) return inlineText`${rollout.plan.engine.title}`;
-  if (lock === 'held') return run ?? inlineText`a run without a URL`;
+  const actor = rollout?.plan.run.actor ?? null;
+  if (lock === 'held') return run ?? (actor === null ? inlineText`unknown` : inlineText`started by ${actor}`);
   const lastRunNote = run === null ? inlineText`` : inlineText` (last: ${run})`;
   switch (rollout?.phase) {
     case 'promoted':
