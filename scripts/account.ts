@@ -27,11 +27,13 @@ const NETWORK_POLICY_PERMISSIONS = networkPoliciesCheck.permissions.map((permiss
 
 /**
  * Lists the RBAC permissions for a release through an HTTPRoute. The optional `watch` is included, because it replaces
- * polling.
+ * polling, and so are Events.
  */
 const listQuickStartPermissions = (): readonly Permission[] =>
   mergePermissions([
-    ...BASE_PERMISSIONS,
+    ...BASE_PERMISSIONS.map((permission) =>
+      permission.resource === 'events' ? { ...permission, verbs: ['create'] } : permission,
+    ),
     ...deploymentWorkload.permissions.filter(({ verbs, optional }) => verbs.length > 0 || optional?.includes('watch')),
     ...NETWORK_POLICY_PERMISSIONS,
     ...gatewayApiRouter.permissions.filter(

@@ -200,7 +200,7 @@ const createMemberSettingsLookup = (
   };
 };
 
-const createHelmOrApplyAdapter = (
+export const createHelmOrApplyAdapter = (
   { context, environment, namedPaths = [], log }: Invocation,
   spec: CommonSpec,
   cluster: ConnectedCluster,

@@ -1,4 +1,5 @@
-// Builds the reporters of one run: the job summary, the pull request comment, the commit status and notifications.
+// Builds the reporters of one run: the job summary, the pull request comment, the commit status, notifications
+// and the release history.
 
 import { isReleaseSpec } from '../commands/dispatch.ts';
 import { createCredentialRedactor } from '../config/secrets/without-credentials.ts';
@@ -9,6 +10,7 @@ import { toSavedWorkflowRunInfo } from '../github/context.ts';
 import { createUnsentReportTracker, type GitHubOutbox } from '../github/outbox.ts';
 import { buildGitHubReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
 import { createGitHubTimeouts, type GitHubTimeouts } from '../github/time-budget.ts';
+import { createHistoryReporter } from '../history/history-reporter.ts';
 import { createBoundedRolloutLog, type Journal } from '../model/journal.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
@@ -121,10 +123,13 @@ export const createReportingContext = (
     now: systemClock.now,
   });
   const notifier = createRunNotifier(run, settings, fleet.savedSettings);
-  const allReporters = [outbox.reporter, ...reporters.all, fleet.records];
+  let connectedCluster: Cluster | null = null;
+  const history = createHistoryReporter(() => connectedCluster, toSavedWorkflowRunInfo(context));
+  const allReporters = [outbox.reporter, ...reporters.all, fleet.records, history];
   if (notifier !== null) allReporters.push(notifier);
   const reports = createReporterGroup(allReporters, warn);
   const onConnected = (cluster: Cluster): void => {
+    connectedCluster = cluster;
     clusterId.setCluster(cluster);
     fleet.onConnected(cluster);
   };

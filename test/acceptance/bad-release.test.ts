@@ -70,7 +70,9 @@ describe.concurrent('a release that fails requests', () => {
     inShop({ post: true, rps: 200 }, async (shop) => {
       // In a short step, the canary would be scaled for the next weight before the verdict.
       const release = await shop.release({ image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '60s' });
-      const writes = shop.cluster.writes().filter(({ resource }) => !['configmaps', 'leases'].includes(resource));
+      const writes = shop.cluster
+        .writes()
+        .filter(({ resource }) => !['configmaps', 'leases', 'events'].includes(resource));
       const shiftIndex = writes.findIndex((call) =>
         listWeightOperations(call).some(({ path, value }) => path.endsWith('/1/weight') && value !== 0),
       );

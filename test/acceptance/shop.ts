@@ -5,7 +5,7 @@ import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import type { Sandbox, SandboxOptions } from '../sandbox/index.ts';
 import { startSandbox } from '../sandbox/index.ts';
-import { LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
+import { isReleaseHistory, LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
 import { type ActionBundleOptions, type RunResult, runActionBundle } from '../sandbox/runner/index.ts';
 import type { ShopOptions as AppOptions } from '../sandbox/shop.ts';
 import { buildShopObjects } from '../sandbox/shop.ts';
@@ -111,6 +111,7 @@ export const DEFAULT_SHOP_INPUTS: StepInputs = {
 const listRolloutLeftovers = ({ cluster }: Sandbox): string[] =>
   Object.entries(API_VERSION_BY_KIND).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
+      if (isReleaseHistory({ metadata })) return [];
       const rolloutKeys = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter(
         (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE_KEY,
       );
@@ -252,14 +253,14 @@ export const findPatchedCanaryWeight = (call: AuditEntry): unknown =>
   listWeightOperations(call).find(({ path }) => path.endsWith('/1/weight'))?.value;
 
 /**
- * Returns the writes from index `from` on, except those to ConfigMaps and Leases, which hold the rollout's state and
- * lock.
+ * Returns the writes from index `from` on, except those to ConfigMaps, Leases and Events, which hold the rollout's
+ * state, lock and history.
  */
 export const listWritesSince = ({ cluster }: Shop, from: number): AuditEntry[] =>
   cluster
     .writes()
     .slice(from)
-    .filter(({ resource }) => resource !== 'configmaps' && resource !== 'leases');
+    .filter(({ resource }) => !['configmaps', 'leases', 'events'].includes(resource));
 
 export const filterApiCalls = (calls: readonly AuditEntry[], verb: string, resource: string): AuditEntry[] =>
   calls.filter((call) => call.verb === verb && call.resource === resource && !call.dryRun);

@@ -4,7 +4,9 @@ import type { Shop } from './shop.ts';
 
 /** True if a request changes anything other than the rollout's state and lock. */
 const isClusterChange = ({ verb, dryRun, resource }: AuditEntry): boolean =>
-  ['create', 'update', 'patch', 'delete'].includes(verb) && !dryRun && !/^(configmaps|leases)$|reviews$/.test(resource);
+  ['create', 'update', 'patch', 'delete'].includes(verb) &&
+  !dryRun &&
+  !/^(configmaps|leases|events)$|reviews$/.test(resource);
 
 /** Returns the saved phase and stage, such as `progressing/shift`. The rollout saves them before it acts. */
 const readCurrentStage = (shop: Shop): string => {

@@ -44,7 +44,7 @@ const API_FAULTS: readonly ApiFault[] = [
 ];
 
 const isObjectWrite = ({ verb, resource, dryRun }: AuditEntry): boolean =>
-  ['create', 'patch', 'delete'].includes(verb) && !dryRun && !/^(configmaps|leases)$|reviews$/.test(resource);
+  ['create', 'patch', 'delete'].includes(verb) && !dryRun && !/^(configmaps|leases|events)$|reviews$/.test(resource);
 
 describe.concurrent('a temporary API server fault', () => {
   const cases = sampleCombinations(API_FAULTS, PHASES, (apiFault, phase) => ({ ...apiFault, phase }));

@@ -22,7 +22,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['kube/client', 'providers', 'github', 'notifiers', 'system'],
   ['rollout/state'],
   ['rollout/reconciler'],
-  ['preflight'],
+  ['preflight', 'history'],
   ['controllers', 'whole-release'],
   ['commands'],
   ['bootstrap'],
@@ -64,7 +64,7 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   // Only reads are retried here. The reconciler retries writes, after a fresh read.
   'p-retry': ['system', 'kube/client'],
   yaml: ['config', 'migrate', 'kube/kubeconfig', 'kube/manifests', 'cli'],
-  zod: ['model', 'rollout/state', 'config', 'report', 'providers', 'controllers'],
+  zod: ['model', 'rollout/state', 'config', 'report', 'providers', 'controllers', 'history'],
   '@prometheus-io/lezer-promql': ['promql'],
   'fastest-levenshtein': ['util', 'providers', 'preflight'],
   commander: ['cli'],

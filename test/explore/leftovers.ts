@@ -1,6 +1,6 @@
 import { KEPT_ANNOTATIONS } from '../sandbox/application.ts';
 import type { Sandbox } from '../sandbox/index.ts';
-import { LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
+import { isReleaseHistory, LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
 import { SHOP_NAMESPACE } from './shop.ts';
 
 const OBJECT_API_VERSIONS: Readonly<Record<string, string>> = {
@@ -19,6 +19,7 @@ const POD_API_VERSIONS: Readonly<Record<string, string>> = { ReplicaSet: 'apps/v
 export const listRolloutLeftovers = ({ cluster }: Sandbox, scope: 'objects' | 'pods' = 'objects'): readonly string[] =>
   Object.entries(scope === 'objects' ? OBJECT_API_VERSIONS : POD_API_VERSIONS).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, SHOP_NAMESPACE).flatMap(({ metadata }) => {
+      if (isReleaseHistory({ metadata })) return [];
       const keys = Object.keys({ ...metadata.labels, ...metadata.annotations });
       const rolloutKeys = keys.filter(
         (key) => key.startsWith('canary-rollout.github.io/') && ![LAST_RELEASE_KEY, ...KEPT_ANNOTATIONS].includes(key),

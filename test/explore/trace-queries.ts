@@ -134,6 +134,6 @@ export const getRunStatusOutput = ({ outputs }: RunRecord): string => outputs['s
  * own invariants.
  */
 export const targetsManagedObject = ({ resource }: { readonly resource: string }): boolean =>
-  !['leases', 'configmaps'].includes(resource);
+  !['leases', 'configmaps', 'events'].includes(resource);
 
 export const formatElapsedSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;

@@ -15,6 +15,7 @@ export const BASE_PERMISSIONS: readonly Permission[] = [
     why: 'lock the Deployment against concurrent rollouts',
   },
   { group: '', resource: 'pods/log', verbs: ['get'], why: 'show the last log lines of failing canary pods' },
+  { group: '', resource: 'events', verbs: [], optional: ['create'], why: 'show the release in `kubectl describe`' },
   {
     group: 'metrics.k8s.io',
     resource: 'pods',

@@ -45,7 +45,7 @@ const WRITE_METHODS = ['POST', 'PATCH', 'PUT', 'DELETE'];
  * Matches all paths except ConfigMaps and Leases. The rollout state is saved before any other write, so a fault that
  * blocked it too would never hit another object.
  */
-const NON_STATE_PATH = /^(?!.*\/(configmaps|leases))/;
+const NON_STATE_PATH = /^(?!.*\/(configmaps|leases|events))/;
 const STATE_PATH = /\/configmaps/;
 
 type FaultRuleTemplate = Omit<FaultRule, 'name' | 'when'>;

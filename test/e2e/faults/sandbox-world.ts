@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
-import { LAST_RELEASE_KEY } from '../../sandbox/last-release.ts';
+import { isReleaseHistory, LAST_RELEASE_KEY } from '../../sandbox/last-release.ts';
 import type { ActionBundleOptions, RunResult } from '../../sandbox/runner/index.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { BUNDLE } from '../harness/action.ts';
@@ -73,6 +73,7 @@ const startSandboxRun = (sandbox: Sandbox, request: FaultRunRequest): FaultRunHa
 const listLeftovers = ({ cluster }: Sandbox): readonly string[] =>
   Object.entries(API_VERSION_BY_KIND).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
+      if (isReleaseHistory({ metadata })) return [];
       const metadataKeys = Object.keys({ ...metadata.labels, ...metadata.annotations });
       const rolloutKeys = metadataKeys.filter(
         (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE_KEY,

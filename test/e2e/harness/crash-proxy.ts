@@ -53,6 +53,11 @@ const WRITE_METHODS = new Set(['POST', 'PUT', 'PATCH', 'DELETE']);
 
 const isDryRunOrReview = (url: string): boolean => url.includes('dryRun=All') || /selfsubject\w+reviews/.test(url);
 
+/** Events and the release history are written beside the rollout, so their place among its writes varies. */
+const isClusterReport = (url: string, body: unknown): boolean =>
+  /\/events(\?|$)|\/canary-history-/.test(url) ||
+  getStringAtPath(body, 'metadata', 'name').startsWith('canary-history-');
+
 /** True for a Lease patch that only updates `renewTime`. */
 const isLeaseRenewal = (url: string, body: unknown): boolean =>
   url.includes('/leases/') &&
@@ -209,7 +214,7 @@ export const startCrashProxy = async ({ certificate, point, crash }: CrashProxyO
     const { method = '', url = '' } = request;
     const incoming = { request, response, body };
     const content = WRITE_METHODS.has(method) && !isDryRunOrReview(url) ? parseJsonOrNull(body.toString()) : null;
-    const isTrackedWrite = content !== null && !isLeaseRenewal(url, content);
+    const isTrackedWrite = content !== null && !isLeaseRenewal(url, content) && !isClusterReport(url, content);
     if (isTrackedWrite) return proxyWrite(incoming, recordWrite(proxyState, request, content));
     relayResponse(response, await forwardToApiServer(agent, incoming), null);
   };

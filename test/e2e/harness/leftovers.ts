@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { LAST_RELEASE_KEY } from '../../sandbox/last-release.ts';
+import { isReleaseHistory, LAST_RELEASE_KEY } from '../../sandbox/last-release.ts';
 import { getValueAtPath, type KubeObject } from './json.ts';
 import { getCollectionPath } from './kinds.ts';
 import { type ApiPath, apiPaths, type E2eKubeClient } from './kube.ts';
@@ -63,13 +63,16 @@ const isOwnedByLiveDeployment = (
 
 const listRolloutMetadataKeys = (object: KubeObject): readonly string[] =>
   Object.keys({ ...object.metadata.labels, ...object.metadata.annotations }).filter(
-    (key) => key.startsWith(ROLLOUT_KEY_PREFIX) && key !== LAST_RELEASE_KEY,
+    (key) => key.startsWith(ROLLOUT_KEY_PREFIX) && key !== LAST_RELEASE_KEY && !isReleaseHistory(object),
   );
 
 /** Describes new objects, missing objects, and leftover rollout labels and annotations. Empty if there are none. */
 export const listSnapshotDifferences = (before: NamespaceSnapshot, after: NamespaceSnapshot): readonly string[] => {
   const added = [...after]
-    .filter(([name, object]) => !before.has(name) && !isOwnedByExistingObject(object, before, after))
+    .filter(
+      ([name, object]) =>
+        !before.has(name) && !isReleaseHistory(object) && !isOwnedByExistingObject(object, before, after),
+    )
     .map(([name]) => `new ${name}`);
   const gone = [...before]
     .filter(

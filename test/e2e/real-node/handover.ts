@@ -53,7 +53,12 @@ const expectOnlyVersionRemains = async (scene: CaseNamespace, version: string): 
   const from = Date.now();
   expectAllServedByVersion(scene, `${version} serves every request`, await scene.samples(from, from + 2_000), version);
   const names = await scene.kubectl(['get', 'deployments,services,configmaps,leases', '-o', 'name']);
-  expectEqualText(scene, 'the rollout leaves no objects behind', (names.match(/\S*canary\S*/g) ?? []).join(), '');
+  expectEqualText(
+    scene,
+    'the rollout leaves no objects behind',
+    (names.match(/\S*canary(?!-history-)\S*/g) ?? []).join(),
+    '',
+  );
 };
 
 // --- A GitOps tool or an operator updates stable ---

@@ -86,7 +86,7 @@ const runPreviewRelease = async (
   return proxy;
 };
 
-const isClusterChange = ({ request }: ProxiedWrite): boolean => !/configmaps|leases/.test(request);
+const isClusterChange = ({ request }: ProxiedWrite): boolean => !/configmaps|leases|events/.test(request);
 
 /**
  * Timing decides which of these stages adds the pods for the next weight, so they are skipped. The `preview` suite

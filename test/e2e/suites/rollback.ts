@@ -29,6 +29,21 @@ const describeStableReplicaSets = async ({ kube }: SuiteContext, namespace: stri
     .sort();
 };
 
+const expectBothReleasesRecorded = async ({ claims, stack }: SuiteContext, namespace: string): Promise<void> => {
+  const description = await stack.kubectl(['-n', namespace, 'describe', 'deployment', 'checkout']);
+  const reasons = description.match(/(?<=Normal +Canary)\w+/g) ?? [];
+  const expectedReasons = 'Started Step Promoting Promoted Started Step Step Promoting Promoted';
+  claims.claim(
+    'kubectl describe shows both releases',
+    reasons.toSorted().join() === expectedReasons.split(' ').toSorted().join(),
+    reasons,
+  );
+  const history = await stack.kubectl(['-n', namespace, 'get', 'configmap', 'canary-history-checkout', '-o', 'json']);
+  const records = Object.values<string>(JSON.parse(history).data).map((text) => JSON.parse(text));
+  const outcomes = records.map(({ version, status }) => `${version} ${status}`).toSorted();
+  claims.claim('the history has both releases', outcomes.join() === '1.0 promoted,2.0 promoted', outcomes);
+};
+
 /** Promotes a release, and then undoes it with `command: rollback` in the next job. */
 const runReleaseThenRollback = async (context: SuiteContext): Promise<void> => {
   const { claims, kube } = context;
@@ -61,6 +76,7 @@ const runReleaseThenRollback = async (context: SuiteContext): Promise<void> => {
   const sets = await describeStableReplicaSets(context, namespace);
   const isReused = isDeepStrictEqual(sets, [`2 ${RELEASED_IMAGE}`, `3 ${PREVIOUS_IMAGE}`]);
   claims.claim('the Deployment controller reuses the old ReplicaSet, so the pod template is identical', isReused, sets);
+  await expectBothReleasesRecorded(context, namespace);
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 

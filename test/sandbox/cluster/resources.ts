@@ -172,7 +172,17 @@ export const API_RESOURCES: readonly ApiResource[] = [
   defineResource('argoproj.io', 'v1alpha1', 'rollouts', 'Rollout', RARE_CUSTOM_RESOURCE),
   defineResource('flagger.app', 'v1beta1', 'canaries', 'Canary', RARE_CUSTOM_RESOURCE),
   defineResource('', 'v1', 'events', 'Event', {
-    topFields: [...TOP_LEVEL_FIELDS, 'involvedObject', 'type', 'message', 'lastTimestamp'],
+    topFields: [
+      ...TOP_LEVEL_FIELDS,
+      'involvedObject',
+      'type',
+      'reason',
+      'message',
+      'source',
+      'firstTimestamp',
+      'lastTimestamp',
+      'count',
+    ],
   }),
 ];
 

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { isReleaseHistory } from '../../../sandbox/last-release.ts';
 import { deleteCostlyObjects } from '../../harness/abandon.ts';
 import type { ActionRun } from '../../harness/action.ts';
 import { expectNoLostRequests, expectRunStatus, runActionOnStack } from '../../harness/case.ts';
@@ -143,7 +144,10 @@ const expectNoControllerLeftovers = async ({ context, migrationCase, shop }: Mig
   const objects = getArrayAtPath(
     JSON.parse(await context.stack.kubectl(['-n', shop.namespace, 'get', kinds, '-o', 'json'])),
     'items',
-  ).filter((object) => getStringAtPath(object, 'metadata', 'name').includes(MIGRATED_APP));
+  ).filter((object) => {
+    const name = getStringAtPath(object, 'metadata', 'name');
+    return name.includes(MIGRATED_APP) && !isReleaseHistory({ metadata: { name } });
+  });
   const descriptions = objects.map((object) => {
     const spec = getValueAtPath(object, 'spec');
     const traces = JSON.stringify(spec ?? null).match(/checkout-(?:primary|canary)|pod-template-hash/g) ?? [];
