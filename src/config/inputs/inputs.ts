@@ -146,7 +146,7 @@ const INPUT_TABLE = [
         example: 'k8s/deployment.yaml',
         description: 'A manifest whose Deployment has the new pod template.',
         details:
-          'The file must be in the workspace or `runner.temp`, and may be the output of `kustomize build` or `helm template`. Name and selector must match stable. `image` is optional and overrides its image.',
+          'Prefer `apply` or `helm`, which release the other objects too. The file must be in the workspace or `runner.temp`. Name and selector must match stable. `image` is optional and overrides its image.',
       }),
       defineInput({
         name: 'helm',
@@ -350,7 +350,8 @@ const INPUT_TABLE = [
         defaultValue: 'decide',
         example: 'dry-run',
         description: 'Whether metrics can trigger a rollback or are only reported.',
-        details: 'With `dry-run`, other failures still roll back.',
+        details:
+          '`dry-run` still shifts traffic and promotes, and other failures still roll back. To change nothing, use `command: plan`.',
       }),
       defineInput({
         name: 'skip-analysis',
@@ -377,8 +378,9 @@ const INPUT_TABLE = [
         type: 'number',
         defaultValue: '20',
         example: '100',
-        description: 'The number of user requests that the canary must serve in each step.',
-        details: 'If unset, low-traffic steps advance and the minimum applies to the whole rollout.',
+        description: 'The number of user requests that the canary must serve.',
+        details:
+          'If you set it, every step waits for that many. The default applies to the whole rollout, so that low-traffic steps advance.',
       }),
       defineInput({
         name: 'require-evidence',
