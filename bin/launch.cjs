@@ -9,5 +9,5 @@ if (Number(process.versions.node.split('.')[0]) < needed) {
 } else {
   // The bundle is several megabytes, and most commands are short.
   require('node:module').enableCompileCache();
-  import('../dist/cli/index.js');
+  require('../dist/cli/index.js');
 }

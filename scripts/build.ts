@@ -1,10 +1,12 @@
-// Builds dist/. `tsc` compiles to lib/, and ncc makes three minified bundles: the action's startup code, the rest of
-// the action, and the CLI. Tests use the bundles in lib/ and do not touch dist/. The build is skipped if the sources
+// Builds dist/. `tsc` compiles to lib/. ncc then bundles the action's startup code and the rest of the action, and
+// `bundle-cli.ts` the CLI. Tests use the bundles in lib/ and do not touch dist/. The build is skipped if the sources
 // are unchanged.
+
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { bundleCli } from './bundle-cli.ts';
 import { renderBundleLicences } from './licences.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -16,6 +18,7 @@ const computeSourceHash = (): string => {
   for (const file of [
     ...sources,
     'scripts/build.ts',
+    'scripts/bundle-cli.ts',
     'scripts/licences.ts',
     'package-lock.json',
     'tsconfig.json',
@@ -72,11 +75,11 @@ export const buildActionBundle = (): string => {
 /**
  * Builds the action's bundle, and adds the CLI in `cli/`. The CLI shares no file with the action, which never loads it.
  */
-export const buildActionAndCliBundles = (): string => {
+export const buildActionAndCliBundles = async (): Promise<string> => {
   const bundleFolder = buildActionBundle();
   const licences = join(bundleFolder, 'cli/licenses.txt');
   if (existsSync(licences)) return bundleFolder;
-  bundleWithNcc('lib/cli/main.js', 'lib/bundle/cli');
+  await bundleCli(join(root, 'lib/cli/main.js'), join(bundleFolder, 'cli'));
   writeFileSync(licences, renderBundleLicences('src/cli/main.ts'));
   return bundleFolder;
 };
@@ -91,4 +94,4 @@ const replaceDistFolder = (bundleFolder: string): void => {
 };
 
 if (import.meta.main)
-  replaceDistFolder(process.argv.includes('--action-only') ? buildActionBundle() : buildActionAndCliBundles());
+  replaceDistFolder(process.argv.includes('--action-only') ? buildActionBundle() : await buildActionAndCliBundles());

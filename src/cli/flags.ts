@@ -22,13 +22,18 @@ const collectRepeatedFlag = (value: string, previousValues: readonly string[] = 
 /** Accepts `-n=shop` as well as `-n shop`, as kubectl does. */
 export const stripLeadingEquals = (value: string): string => value.replace(/^=/, '');
 
-export const buildGlobalOptions = (): readonly Option[] => [
-  new Option('-n, --namespace <name>', "The namespace. Default: the context's.").argParser(stripLeadingEquals),
+export const buildGlobalOptions = (isFullHelp: boolean): readonly Option[] => [
+  new Option(
+    '-n, --namespace <name>',
+    "The namespace. Default: the release workflow's, or else the context's.",
+  ).argParser(stripLeadingEquals),
   new Option('--context <name>', 'The kubeconfig context. Default: the current one.'),
   new Option('--kubeconfig <path>', 'The kubeconfig file. Default: $KUBECONFIG, then ~/.kube/config.'),
   new Option('--as <user>', 'The user to impersonate, such as system:serviceaccount:shop:deployer.'),
-  new Option('--as-group <group>', 'A group to impersonate. Repeatable.').argParser(collectRepeatedFlag),
-  new Option('--as-uid <uid>', 'The UID to impersonate.'),
+  new Option('--as-group <group>', 'A group to impersonate. Repeatable.')
+    .argParser(collectRepeatedFlag)
+    .hideHelp(!isFullHelp),
+  new Option('--as-uid <uid>', 'The UID to impersonate.').hideHelp(!isFullHelp),
   new Option('-v, --verbose', 'Also print debug lines and the full report.'),
 ];
 
@@ -67,6 +72,9 @@ const buildOptionsForInput = (input: InputDefinition): readonly Option[] => {
   return [buildValueOption(input).hideHelp(input.secret), new Option(`--${input.name}-file <path>`, help)];
 };
 
+const isOptionalFileFlag = (option: Option, { name, secret }: InputDefinition): boolean =>
+  !secret && option.name() === `${name}-file`;
+
 /** Builds a flag for every input. The help lists only those in `helpInputs`. */
 export const buildAllInputOptions = (helpInputs: readonly string[] | 'all'): readonly Option[] => {
   const options: Option[] = [];
@@ -75,7 +83,7 @@ export const buildAllInputOptions = (helpInputs: readonly string[] | 'all'): rea
       if (!FLAG_INPUTS.includes(input) || KUBECTL_INPUTS.includes(input.name)) continue;
       for (const option of buildOptionsForInput(input)) {
         if (helpInputs === 'all') option.helpGroup(`${title}:`);
-        else option.hideHelp(option.hidden || !helpInputs.includes(input.name));
+        else option.hideHelp(option.hidden || !helpInputs.includes(input.name) || isOptionalFileFlag(option, input));
         options.push(option);
       }
     }

@@ -1,7 +1,7 @@
 import { runMigrateCommand, toMigrationOutcome } from '../bootstrap/migrate.ts';
 import { renderMigrationLog } from '../migrate/print/report.ts';
 import { markdownToPlainText } from '../report/plain-text.ts';
-import { getCliExitCode } from './exit-codes.ts';
+import { getCliExitCode } from './outcome-exit-code.ts';
 import { isJsonOutput, printOutcome } from './print.ts';
 import type { CliContext } from './subcommand.ts';
 

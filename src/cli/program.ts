@@ -1,16 +1,12 @@
-// Parses the command line and runs one subcommand.
+// Parses the command line. The code that runs a subcommand is loaded afterwards, so that `--help` starts fast.
 
-import { Command, CommanderError } from 'commander';
-import { listInputSecrets } from '../config/secrets/secrets.ts';
-import { getErrorMessage } from '../util/format.ts';
+import { Argument, Command, CommanderError } from 'commander';
 import { escapeWorkflowCommands } from '../util/workflow-commands.ts';
+import { buildCompletionScript, COMPLETION_SHELLS } from './completion.ts';
 import { EXIT_CODES } from './exit-codes.ts';
-import { buildAllInputOptions, buildGlobalOptions, type ParsedOptions, readInputsFromFlags } from './flags.ts';
-import { listenForInterrupts } from './interrupt.ts';
-import { createCliInvocation, findWorkspaceRoot } from './invocation.ts';
+import { buildAllInputOptions, buildGlobalOptions, type ParsedOptions } from './flags.ts';
 import type { Subcommand } from './subcommand.ts';
 import { SUBCOMMANDS } from './subcommands.ts';
-import { createTerminal, type Terminal } from './terminal.ts';
 
 export interface CliLaunchOptions {
   /** The program's name, either `canary-rollout` or `kubectl canary-rollout`. */
@@ -19,42 +15,15 @@ export interface CliLaunchOptions {
   readonly args: readonly string[];
 }
 
-const runSubcommand = async (
-  name: string,
-  subcommand: Subcommand,
-  parsedOptions: ParsedOptions,
-  terminal: Terminal,
-): Promise<number> => {
-  const environment = process.env;
-  const workspace = findWorkspaceRoot(process.cwd());
-  const flags = readInputsFromFlags(parsedOptions, environment, workspace);
-  terminal.mask([
-    ...listInputSecrets(flags.values),
-    ...listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }),
-  ]);
-  for (const error of flags.errors) terminal.err(`Error: ${error}`, 'red');
-  if (flags.errors.length > 0) return EXIT_CODES.rejected;
-  const { cancelled, interrupt } = listenForInterrupts(terminal, name);
-  const run = createCliInvocation({
-    name,
-    command: subcommand.name,
-    parsed: parsedOptions,
-    flags,
-    workspace,
-    environment,
-    terminal,
-    cancelled,
-  });
-  for (const warning of flags.warnings) run.log.warning(warning);
-  return subcommand.run({ name, run, workspace, options: parsedOptions, terminal, interrupt });
-};
+const FULL_HELP_FLAG = '--help-all';
 
 const formatHelpExamples = (examples: Subcommand['examples'], prefix: string): string =>
-  `\nExamples:\n${examples.map(([comment, args]) => `  # ${comment}\n  ${`${prefix} ${args}`.trimEnd()}`).join('\n\n')}`;
+  `\nExamples:\n${examples.map(([comment, args]) => `  # ${comment}\n  ${`${prefix} ${args}`.trimEnd()}`).join('\n')}`;
 
 const addSubcommand = (
   root: Command,
   subcommand: Subcommand,
+  args: readonly string[],
   run: (parsedOptions: ParsedOptions) => Promise<void>,
 ): void => {
   const description = [`${subcommand.summary}.`];
@@ -66,8 +35,11 @@ const addSubcommand = (
     .argument('[deployment]', 'The same as --deployment.')
     .showHelpAfterError(`Run \`${root.name()} ${subcommand.name} --help\` for usage.`)
     .addHelpText('after', formatHelpExamples(subcommand.examples, `${root.name()} ${subcommand.name}`));
-  for (const option of [...(subcommand.options ?? []), ...buildAllInputOptions(subcommand.inputs)])
-    command.addOption(option);
+  // Each subcommand has over a hundred flags, and Commander compares each new one with all others.
+  if (!args.includes(subcommand.name) && !args.includes('completion')) return;
+  const helpInputs = args.includes(FULL_HELP_FLAG) ? 'all' : subcommand.inputs;
+  for (const option of [...(subcommand.options ?? []), ...buildAllInputOptions(helpInputs)]) command.addOption(option);
+  command.option(FULL_HELP_FLAG, 'Print this help with every flag.').on('option:help-all', () => command.help());
   command.action((deployment: string | undefined) => {
     const parsedOptions: ParsedOptions = command.optsWithGlobals();
     if (deployment === undefined) return run(parsedOptions);
@@ -77,13 +49,27 @@ const addSubcommand = (
   });
 };
 
+const addCompletionCommand = (root: Command): void => {
+  root
+    .command('completion')
+    .description('Print the completion script for bash or zsh')
+    .addArgument(new Argument('<shell>').choices(COMPLETION_SHELLS))
+    .addHelpText(
+      'after',
+      '\nAdd this to ~/.bashrc, or with zsh to ~/.zshrc after compinit:\n  eval "$(canary-rollout completion bash)"',
+    )
+    .action(
+      (shell: (typeof COMPLETION_SHELLS)[number]) => void process.stdout.write(buildCompletionScript(root, shell)),
+    );
+};
+
 const TOP_LEVEL_EXAMPLES: Subcommand['examples'] = [
   ['Check a release without changing anything', 'plan checkout -n shop --image ghcr.io/acme/checkout:1.4.2'],
   ['Follow a rollout that CI started', 'status checkout -n shop --watch'],
 ];
 
 export const buildCommandLineParser = (
-  { name, version }: Omit<CliLaunchOptions, 'args'>,
+  { name, version, args }: CliLaunchOptions,
   run: (subcommand: Subcommand, parsedOptions: ParsedOptions) => Promise<void>,
 ): Command => {
   const root = new Command(name)
@@ -100,27 +86,30 @@ export const buildCommandLineParser = (
     .showHelpAfterError(`Run \`${name} --help\` for usage.`)
     .addHelpText('after', formatHelpExamples(TOP_LEVEL_EXAMPLES, name))
     .exitOverride();
-  for (const option of buildGlobalOptions()) root.addOption(option);
+  for (const option of buildGlobalOptions(args.includes(FULL_HELP_FLAG))) root.addOption(option);
   for (const subcommand of SUBCOMMANDS)
-    addSubcommand(root, subcommand, (parsedOptions) => run(subcommand, parsedOptions));
+    addSubcommand(root, subcommand, args, (parsedOptions) => run(subcommand, parsedOptions));
+  addCompletionCommand(root);
   return root;
 };
 
 /** Runs the CLI with the given arguments, and returns its exit code. */
-export const runCli = async ({ args, ...launch }: CliLaunchOptions): Promise<number> => {
-  const terminal = createTerminal(process.env);
+export const runCli = async (launch: CliLaunchOptions): Promise<number> => {
+  // Write errors are ignored, because a closed pipe or terminal must not end a rollout in progress.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   let exitCode: number = EXIT_CODES.ok;
   const root = buildCommandLineParser(launch, async (subcommand, parsedOptions) => {
-    exitCode = await runSubcommand(launch.name, subcommand, parsedOptions, terminal);
+    const { runSubcommand } = await import('./run-subcommand.ts');
+    exitCode = await runSubcommand(launch.name, subcommand, parsedOptions);
   });
+  const hasNoCommand = launch.args.every((arg) => arg === FULL_HELP_FLAG);
   try {
-    await root.parseAsync(args.length === 0 ? ['--help'] : args, { from: 'user' });
+    await root.parseAsync(hasNoCommand ? ['--help'] : launch.args, { from: 'user' });
     return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_CODES.ok : EXIT_CODES.rejected;
-    terminal.draw(null);
-    terminal.err(`Internal error: ${getErrorMessage(error)}. Please report this bug`, 'red');
-    if (error instanceof Error && root.opts()['verbose'] === true) terminal.err(error.stack ?? '');
+    // Exit code 1, which Node would choose, means that a release was rolled back.
+    console.error(error);
     return EXIT_CODES.needsAttention;
   }
 };

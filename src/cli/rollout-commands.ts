@@ -1,13 +1,10 @@
-// Defines the CLI subcommands that correspond to values of the action's `command` input.
+// Defines the CLI subcommands that act on rollouts. Each loads its code when it runs, so that `--help` starts fast.
 import { Option } from 'commander';
 import { stripLeadingEquals } from './flags.ts';
-import { runMigrateSubcommand } from './migrate.ts';
-import { confirmAndRunRelease, runRolloutSubcommand } from './run.ts';
-import { runStatusSubcommand } from './status.ts';
 import type { Subcommand } from './subcommand.ts';
 
 const buildOutputOption = (): Option => {
-  const option = new Option('-o, --output <format>', 'json prints the result output.').choices(['text', 'json']);
+  const option = new Option('-o, --output <format>', 'The output format.').choices(['text', 'json']);
   const parseChoice = option.parseArg;
   return option.argParser((value) => parseChoice?.(stripLeadingEquals(value), ''));
 };
@@ -15,14 +12,22 @@ const buildOutputOption = (): Option => {
 const buildAllNamespacesOption = (): Option =>
   new Option('-A, --all-namespaces', 'Cover every namespace.').implies({ namespace: '*' });
 
+const buildTagOption = (): Option =>
+  new Option(
+    '--tag <tag>',
+    "Release as the repository's workflow does, with this image tag instead of the commit's SHA.",
+  );
+
 const TARGET_INPUTS = ['deployment', 'config', 'environment'];
 /** A command that takes over a rollout also needs the inputs for the metrics provider. */
 const TAKEOVER_INPUTS = [...TARGET_INPUTS, 'prometheus', 'prometheus-headers', 'fail-on-rollback'];
+const ANALYSIS_INPUTS = ['weights', 'interval', 'route', 'prometheus', 'metrics'];
+const RELEASE_INPUTS = ['image', 'helm', 'apply', ...ANALYSIS_INPUTS];
 const TAKEOVER_HELP = 'If no process is running the rollout, this one takes over, with the flags of `run`.';
 const EXAMPLE_IMAGE_FLAG = '--image ghcr.io/acme/checkout:1.4.2';
 
 const defineRolloutSubcommand = (definition: Omit<Subcommand, 'run'> & Partial<Subcommand>): Subcommand => ({
-  run: runRolloutSubcommand,
+  run: async (cli) => (await import('./run.ts')).runRolloutSubcommand(cli),
   ...definition,
   options: [...(definition.options ?? []), buildOutputOption()],
 });
@@ -31,8 +36,10 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   defineRolloutSubcommand({
     name: 'plan',
     summary: 'Run the pre-flight checks and print the plan, without changing anything',
-    inputs: 'all',
+    inputs: RELEASE_INPUTS,
+    options: [buildTagOption()],
     examples: [
+      ['Check a release in a repository that init set up', '--tag 1.4.2'],
       ['Check a release', `checkout -n shop ${EXAMPLE_IMAGE_FLAG}`],
       [
         'Check the RBAC permissions of CI',
@@ -44,16 +51,16 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     name: 'run',
     summary: 'Release a new version',
     details: 'Prints the plan and asks first. Ctrl-C returns all traffic to stable.',
-    inputs: 'all',
-    options: [new Option('-y, --yes', 'Start without asking. Required without a terminal.')],
+    inputs: RELEASE_INPUTS,
+    options: [buildTagOption(), new Option('-y, --yes', 'Start without asking. Required without a terminal.')],
     examples: [
-      ['Release with the settings of .github/canary.yml', `-n shop ${EXAMPLE_IMAGE_FLAG}`],
+      ['Release from a repository that init set up', '--tag 1.4.2'],
       [
         'Release from any CI',
         `checkout -n shop ${EXAMPLE_IMAGE_FLAG} --weights 10,50 --metrics 'preset: pods' --yes -o json`,
       ],
     ],
-    run: confirmAndRunRelease,
+    run: async (cli) => (await import('./run.ts')).confirmAndRunRelease(cli),
   }),
   defineRolloutSubcommand({
     name: 'status',
@@ -64,7 +71,18 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
       ['Follow one rollout', 'checkout -n shop --watch'],
       ['List the rollouts of all namespaces', '-A'],
     ],
-    run: runStatusSubcommand,
+    run: async (cli) => (await import('./status.ts')).runStatusSubcommand(cli),
+  }),
+  defineRolloutSubcommand({
+    name: 'history',
+    summary: 'List the last 20 releases, with their outcomes',
+    inputs: TARGET_INPUTS,
+    options: [buildAllNamespacesOption()],
+    examples: [
+      ['List the releases of one Deployment', 'checkout -n shop'],
+      ['Find the latest releases in the cluster', '-A'],
+    ],
+    run: async (cli) => (await import('./history.ts')).runHistorySubcommand(cli),
   }),
   defineRolloutSubcommand({
     name: 'pause',
@@ -77,6 +95,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     summary: 'Continue a paused rollout, or approve its step',
     details: TAKEOVER_HELP,
     inputs: [...TAKEOVER_INPUTS, 'until'],
+    options: [buildTagOption()],
     examples: [['Continue up to 50%', 'checkout -n shop --until 50']],
   }),
   defineRolloutSubcommand({
@@ -84,6 +103,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     summary: 'Skip the remaining steps and promote',
     details: TAKEOVER_HELP,
     inputs: TAKEOVER_INPUTS,
+    options: [buildTagOption()],
     examples: [['Promote now', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
@@ -96,7 +116,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     name: 'rollback',
     summary: 'Release the previous version again',
     details: 'For a release that is already promoted. Use `abort` for an open rollout.',
-    inputs: 'all',
+    inputs: [...TARGET_INPUTS, 'helm', 'apply', 'skip-analysis', ...ANALYSIS_INPUTS],
     examples: [['Undo the last release', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
@@ -114,6 +134,6 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
       ['Convert the manifests of a folder', '--from k8s/'],
       ['Convert live objects, with a cutover script', '--from cluster -n shop'],
     ],
-    run: runMigrateSubcommand,
+    run: async (cli) => (await import('./migrate.ts')).runMigrateSubcommand(cli),
   }),
 ];

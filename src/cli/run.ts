@@ -1,20 +1,50 @@
 // Runs the CLI subcommands that can change a rollout.
+
 import { confirm } from '@clack/prompts';
 import type { RunIds } from '../bootstrap/compose.ts';
 import { executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
+import { formatWarningText } from '../findings/finding.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { RunOutcome } from '../model/outcome.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../report/result.ts';
-import { EXIT_CODES, getCliExitCode } from './exit-codes.ts';
+import type { JobResult } from '../rollout/reconciler/run-to-end.ts';
+import { EXIT_CODES } from './exit-codes.ts';
 import { withInputValues } from './invocation.ts';
 import { createLiveView } from './live.ts';
-import { formatTerminalReport, printOutcome, saveFullReport } from './print.ts';
+import { getCliExitCode } from './outcome-exit-code.ts';
+import { formatTerminalReport, isJsonOutput, printOutcome, saveFullReport } from './print.ts';
 import type { CliContext } from './subcommand.ts';
+
+/** The pre-flight warnings are already on the screen, from the plan or the log. The full report still has them. */
+const withoutPreflightWarnings = (result: JobResult, journal: readonly JournalEntry[]): JobResult => {
+  const { outcome } = result;
+  if (outcome.kind !== 'finished') return result;
+  const loggedTexts = journal.filter(({ group }) => group === 'Prepare').map(({ text }) => text);
+  const warnings = outcome.rollout.warnings.filter((text) => !loggedTexts.includes(text));
+  return { ...result, outcome: { ...outcome, rollout: { ...outcome.rollout, warnings } } };
+};
+
+/** Keeps the log from repeating the warnings of a plan that the user has just confirmed. */
+const withoutPlanWarningsInLog = (cli: CliContext, planOutcome: RunOutcome): CliContext => {
+  const shownTexts = planOutcome.kind === 'planned' ? planOutcome.details.findings.map(formatWarningText) : [];
+  const { log } = cli.run;
+  const logEntry = (entry: JournalEntry): void => {
+    if (entry.level !== 'warning' || !shownTexts.includes(entry.text)) log.entry(entry);
+  };
+  return { ...cli, run: { ...cli.run, log: { ...log, entry: logEntry } } };
+};
 
 export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = generateRunIds()): Promise<number> => {
   const { watch, stop } = createLiveView(cli);
   const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, watch }, ids).finally(stop);
   const hasRun = reporting.journal.entries().length > 0;
   if (hasRun) cli.terminal.err('');
-  printOutcome(cli, result, reporting);
+  const sharesScreenWithLog = cli.terminal.isLive && !isJsonOutput(cli);
+  printOutcome(
+    cli,
+    sharesScreenWithLog ? withoutPreflightWarnings(result, reporting.journal.entries()) : result,
+    reporting,
+  );
   if (hasRun) await saveFullReport(cli, result, reporting);
   await reporting.timeouts.withShortTimeouts(() =>
     reporting.reports.conclude(result.outcome, reporting.journal.entries(), result.pods),
@@ -45,7 +75,7 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
     output: process.stderr,
     signal: run.cancelled,
   });
-  if (confirmation === true) return runRolloutSubcommand(cli, ids);
+  if (confirmation === true) return runRolloutSubcommand(withoutPlanWarningsInLog(cli, result.outcome), ids);
   terminal.err('Nothing was changed');
   return confirmation === false ? EXIT_CODES.rejected : EXIT_CODES.interrupted;
 };

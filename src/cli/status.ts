@@ -1,15 +1,18 @@
 // The `status` subcommand shows the open rollouts, either once or continuously with `--watch`.
 
 import { type ExecutionResult, executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
-import type { RolloutEntry } from '../model/outcome.ts';
+import type { RolloutEntry, RunOutcome } from '../model/outcome.ts';
+import { inlineTextToPlain } from '../report/inline.ts';
 import { formatClockTime } from '../report/numbers.ts';
 import { getOutcomeReason } from '../report/result.ts';
+import { describeSearchScope } from '../report/searched.ts';
 import { describeAllMetrics } from '../rollout/machine/describe-metrics.ts';
 import { systemClock } from '../system/clock.ts';
 import type { Ms } from '../util/units.ts';
 import { toLogSafeJson } from '../util/workflow-commands.ts';
-import { EXIT_CODES, getCliExitCode } from './exit-codes.ts';
+import { EXIT_CODES } from './exit-codes.ts';
 import { captureKeyboardInput } from './live.ts';
+import { getCliExitCode } from './outcome-exit-code.ts';
 import { buildResultJson, isJsonOutput, printOutcome } from './print.ts';
 import type { CliContext } from './subcommand.ts';
 import { formatStatusEntryTitle, renderStatusEntry } from './view.ts';
@@ -22,17 +25,18 @@ const getListedRollouts = ({ result: { outcome } }: ExecutionResult): readonly R
 
 const formatRolloutName = ({ namespace, deployment }: RolloutEntry): string => `${namespace}/${deployment}`;
 
-const NO_ROLLOUT_TEXT = 'No rollout is open';
+const describeNoRollout = (outcome: RunOutcome): string =>
+  'searched' in outcome
+    ? `No rollout is open. ${inlineTextToPlain(describeSearchScope(outcome.searched))}`
+    : 'No rollout is open';
 
 /** Formats one status line for each rollout, with its metrics. */
-const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly string[] => {
-  if (entries.length === 0) return [NO_ROLLOUT_TEXT];
-  return entries.map((entry) => {
+const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly string[] =>
+  entries.map((entry) => {
     const title = formatStatusEntryTitle(entry, now);
     const metrics = entry.rollout?.phase === 'progressing' ? describeAllMetrics(entry.rollout, now) : '';
     return metrics === '' ? title : `${title}. ${metrics}`;
   });
-};
 
 /**
  * On a terminal, the status view is redrawn. Otherwise each change is printed as a line of text or a single-line JSON
@@ -58,17 +62,21 @@ const createStatusPrinter = (
     for (const entry of previousEntries) {
       if (openNames.includes(formatRolloutName(entry))) continue;
       const lastTitle = rewordMessageForCli(formatStatusEntryTitle(entry, now), cli.name);
-      out(`${formatClockTime(now)}  ${formatRolloutName(entry)} has ended. Last seen: ${lastTitle}`);
+      out(
+        `${formatClockTime(now)}  ${formatRolloutName(entry)} has ended. Last seen: ${lastTitle}. \`${cli.name} history\` shows the outcome`,
+      );
     }
     previousEntries = entries;
 
     if (isLive) {
       const views =
-        entries.length === 0 ? [NO_ROLLOUT_TEXT] : entries.map((entry) => renderStatusEntry(entry, now, paint));
+        entries.length === 0
+          ? [describeNoRollout(result.outcome)]
+          : entries.map((entry) => renderStatusEntry(entry, now, paint));
       draw(`\n${[...views, paint('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
       return;
     }
-    const lines = formatStatusLines(entries, now);
+    const lines = entries.length === 0 ? [describeNoRollout(result.outcome)] : formatStatusLines(entries, now);
     for (const line of lines) if (!printedLines.includes(line)) out(`${formatClockTime(now)}  ${line}`);
     printedLines = lines;
   };

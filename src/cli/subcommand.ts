@@ -28,8 +28,8 @@ export interface Subcommand {
   readonly details?: string;
   /** Examples for the help page. Each has a comment, and the arguments that follow the subcommand's name. */
   readonly examples: readonly (readonly [comment: string, args: string])[];
-  /** The inputs that the help page lists. Every subcommand accepts every input, as the action does. */
-  readonly inputs: readonly string[] | 'all';
+  /** The inputs that `--help` lists. Every subcommand accepts every input, as the action does. */
+  readonly inputs: readonly string[];
   /** The subcommand's additional flags, which are not inputs of the action. */
   readonly options?: readonly Option[];
   /** Runs the subcommand, and returns its exit code. */

@@ -45,9 +45,8 @@ const createSecretRedactor = (secrets: readonly string[]): ((text: string) => st
 
 export const createTerminal = (environment: EnvironmentVariables): Terminal => {
   const { stdin, stdout, stderr } = process;
-  // Write errors are ignored, because a closed pipe or terminal must not end a rollout in progress.
-  for (const stream of [stdout, stderr]) stream.on('error', () => undefined);
-  const view = createLogUpdate(stderr, { showCursor: true });
+  // The live view is created with its first frame, because its library is slow to load.
+  let view: ReturnType<typeof createLogUpdate> | undefined;
   const secrets = new Set<string>();
   let redact = createSecretRedactor([]);
   let currentFrame: string | null = null;
@@ -55,9 +54,9 @@ export const createTerminal = (environment: EnvironmentVariables): Terminal => {
     const paint = createColorizer(stream, environment);
     return (text, style) => {
       const safeText = escapeWorkflowCommands(revealInvisibleCharacters(redact(text)));
-      if (currentFrame !== null) view.clear();
+      if (currentFrame !== null) view?.clear();
       stream.write(`${style === undefined ? safeText : paint(style, safeText)}\n`);
-      if (currentFrame !== null) view(currentFrame);
+      if (currentFrame !== null) view?.(currentFrame);
     };
   };
   return {
@@ -66,9 +65,11 @@ export const createTerminal = (environment: EnvironmentVariables): Terminal => {
     out: createLineWriter(stdout),
     err: createLineWriter(stderr),
     draw: (frame) => {
-      if (frame === null && currentFrame !== null) view.clear();
+      if (frame === null && currentFrame !== null) view?.clear();
       currentFrame = frame === null ? null : redact(frame);
-      if (currentFrame !== null) view(currentFrame);
+      if (currentFrame === null) return;
+      view ??= createLogUpdate(stderr, { showCursor: true });
+      view(currentFrame);
     },
     paint: createColorizer(stderr, environment),
     mask: (newSecrets) => {

@@ -14,7 +14,7 @@ import { findInputDefinition, INPUTS } from '../../../src/config/inputs/inputs.t
 
 const parseCommandLine = async (args: readonly string[]): Promise<ParsedOptions> => {
   let parsedOptions: ParsedOptions = {};
-  const root = buildCommandLineParser({ name: 'canary-rollout', version: '1.0.0' }, async (_, options) => {
+  const root = buildCommandLineParser({ name: 'canary-rollout', version: '1.0.0', args }, async (_, options) => {
     parsedOptions = options;
   });
   await root.parseAsync(args, { from: 'user' });
@@ -51,9 +51,7 @@ test.each(SUBCOMMANDS)(
   'the help of `$name` has examples that parse, and lists only existing inputs',
   async (subcommand) => {
     expect(subcommand.examples.length).toBeGreaterThan(0);
-    expect(
-      subcommand.inputs === 'all' ? [] : subcommand.inputs.filter((name) => findInputDefinition(name) === null),
-    ).toEqual([]);
+    expect(subcommand.inputs.filter((name) => findInputDefinition(name) === null)).toEqual([]);
     for (const [, args] of subcommand.examples) {
       const words = args.replace(/ [|<>].*/, '').match(/'[^']*'|\S+/g) ?? [];
       expect((await readFlagInputs([subcommand.name, ...words])).errors).toEqual([]);

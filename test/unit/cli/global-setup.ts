@@ -9,11 +9,11 @@ import { REPOSITORY_ROOT } from '../../../scripts/sources.ts';
  * Builds a temporary checkout, laid out like a published release, for the CLI tests. With `CLI_CHECKOUT=.` they run
  * dist/ instead.
  */
-export const setup = (project: TestProject): (() => void) => {
+export const setup = async (project: TestProject): Promise<() => void> => {
   const folder = mkdtempSync(join(tmpdir(), 'canary-cli-'));
   const existingCheckout = process.env['CLI_CHECKOUT'];
   if (existingCheckout === undefined) {
-    cpSync(buildActionAndCliBundles(), join(folder, 'dist'), { recursive: true });
+    cpSync(await buildActionAndCliBundles(), join(folder, 'dist'), { recursive: true });
     for (const name of ['package.json', 'package-lock.json', 'bin', 'LICENSE', 'README.md'])
       cpSync(join(REPOSITORY_ROOT, name), join(folder, name), { recursive: true });
   }

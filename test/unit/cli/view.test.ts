@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { getCliExitCode } from '../../../src/cli/exit-codes.ts';
+import { getCliExitCode } from '../../../src/cli/outcome-exit-code.ts';
 import type { Colorize } from '../../../src/cli/terminal.ts';
 import { renderRolloutView, renderStatusEntry } from '../../../src/cli/view.ts';
 import { getOutcomeStatus } from '../../../src/report/result.ts';

@@ -1,0 +1,64 @@
+// Bundles the CLI for a fast start: one chunk for each subcommand, and large libraries only on first use. The format is
+// CommonJS, because an ES import of `node:http` evaluates all its exports, which loads Node's own copy of undici.
+import { writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { build, type OutputOptions, type Plugin } from 'rolldown';
+
+/**
+ * Most commands never call these libraries. The last five are imported by the Kubernetes client, so our code cannot
+ * defer them with `import()`. A library that is imported by its default export cannot be listed.
+ */
+const LAZY_LIBRARIES = [
+  '@actions/core',
+  '@actions/github',
+  '@prometheus-io/lezer-promql',
+  'log-update',
+  're2js',
+  'jsonpath-plus',
+  'openid-client',
+  'socks',
+  'socks-proxy-agent',
+  'undici',
+];
+
+/** Renders a module with the library's exports, which loads the library when one of them is first read. */
+const renderLazyModule = (libraryPath: string, exportNames: readonly string[]): string =>
+  `let library;
+for (const name of ${JSON.stringify(exportNames.toSorted())})
+  Object.defineProperty(exports, name, { enumerable: true, get: () => (library ??= require('${libraryPath}'))[name] });
+`;
+
+export const bundleCli = async (entry: string, folder: string): Promise<void> => {
+  const libraryEntries = new Map<string, string>();
+  const lazyLibraries: Plugin = {
+    name: 'lazy-libraries',
+    async resolveId(specifier, importer) {
+      if (!LAZY_LIBRARIES.includes(specifier)) return null;
+      const name = specifier.replace('@', '').replace('/', '-');
+      const path = (await this.resolve(specifier, importer))?.id;
+      if (path === undefined || (libraryEntries.get(name) ?? path) !== path)
+        throw new Error(`${specifier} must resolve to exactly one version`);
+      libraryEntries.set(name, path);
+      return { id: `./lazy-${name}.js`, external: true };
+    },
+  };
+  const output: OutputOptions = { format: 'cjs', strict: true, minify: true, chunkFileNames: '[name].js' };
+  await build({
+    input: { index: entry },
+    platform: 'node',
+    plugins: [lazyLibraries],
+    makeAbsoluteExternalsRelative: false,
+    output: { ...output, dir: folder },
+  });
+  const input = Object.fromEntries([...libraryEntries].sort());
+  await build({ input, platform: 'node', output: { ...output, dir: join(folder, 'libraries') } });
+
+  writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
+  const requireFromBundle = createRequire(join(folder, 'index.js'));
+  for (const name of libraryEntries.keys()) {
+    const libraryPath = `./libraries/${name}.js`;
+    const exportNames = Object.keys(requireFromBundle(libraryPath));
+    writeFileSync(join(folder, `lazy-${name}.js`), renderLazyModule(libraryPath, exportNames));
+  }
+};
