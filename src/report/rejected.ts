@@ -61,9 +61,10 @@ export const mergeRepeatedFindings = (findings: readonly Finding[]): readonly Fi
 
 /** Lists errors first, then warnings. Notes are collapsed, unless they predict a rollback, as a plan's headline does. */
 export const buildFindingSections = (allFindings: readonly Finding[]): readonly (ReportSection | null)[] => {
-  const findings = mergeRepeatedFindings(allFindings);
+  // Errors are not merged, because each location must be fixed, and a long list of them would be truncated.
+  const findings = mergeRepeatedFindings(allFindings.filter(({ severity }) => severity !== 'error'));
   const visibleFindings = [
-    ...findings.filter(({ severity }) => severity === 'error'),
+    ...allFindings.filter(({ severity }) => severity === 'error'),
     ...findings.filter(({ severity }) => severity === 'warning'),
     ...findings.filter((finding) => finding.severity === 'note' && getRollbackRisk(finding) !== null),
   ];

@@ -1,6 +1,5 @@
 // Tests that a plan can be taken in at a glance, and that each warning is given once.
 import { expect, test } from 'vitest';
-import { markdownToPlainText } from '../../src/report/plain-text.ts';
 import { GOOD_IMAGE, inShop, type ReleaseRun } from './shop.ts';
 import { inWholeReleaseShop } from './whole-release-shop.ts';
 
@@ -8,8 +7,8 @@ const DEFAULT_PLAN = { command: 'plan', weights: '', interval: '', metrics: 'aut
 
 /** The terminal shows the sections without a heading, and then names the others in two more lines. */
 const expectShortHealthyPlan = ({ summary }: ReleaseRun): void => {
-  const lines = markdownToPlainText(summary.split('\n#### ')[0] ?? '').split('\n');
-  expect(lines[0]).toMatch(/^🟢/);
+  const lines = (summary.split('\n#### ')[0] ?? '').trim().split('\n');
+  expect(lines[0]).toMatch(/^### 🟢/);
   expect(lines.length + 2).toBeLessThanOrEqual(15);
 };
 
