@@ -389,7 +389,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'helm-managed': defineWarningRule(
     'owned-by-controller',
-    "The next `helm upgrade` undoes the promotion. Update the chart's values after it.",
+    'The next `helm upgrade` undoes the promotion. Release the chart with the `helm` input.',
   ),
   'flux-v1-managed': defineNoteRule(
     'owned-by-controller',

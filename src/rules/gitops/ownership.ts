@@ -176,7 +176,7 @@ const describeHelmOwnership = (owner: ManagingTool): string =>
  * rollback, when that tag was rejected.
  */
 const HELM_ADVICE =
-  "Update the chart's values (often `image.tag`) in a step that runs only after a promotion (docs/guides/gitops.md).";
+  'Release the chart instead, with your `helm upgrade` and its `image.tag` in `helm` (docs/guides/helm.md). `canary-rollout init` writes that workflow.';
 
 // --- Ownership of the canary, the routes and the autoscaler ---
 
