@@ -110,8 +110,8 @@ const withTargetDefaults = async (cli: CommandContext, steps: readonly ReleaseSt
   const namespace = 'namespace' in values ? undefined : await findNamespaceDefault(cli, steps);
   if (namespace !== undefined) defaults['namespace'] = namespace;
 
-  // Without a Deployment, `status` and `sweep` cover the namespace.
-  const needsDeployment = values['command'] !== 'status' && values['command'] !== 'sweep';
+  // Without a Deployment, these commands cover the namespace.
+  const needsDeployment = !['status', 'history', 'sweep'].includes(values['command'] ?? '');
   const [configuredName] = listConfiguredDeployments(workspace, values);
   if (needsDeployment && (namespace !== undefined || configuredName === undefined)) {
     for (const name of ['deployment', 'config', 'environment']) {

@@ -1,4 +1,4 @@
-import { isCancel, select } from '@clack/prompts';
+import { isCancel, select, text } from '@clack/prompts';
 import { revealInvisibleCharacters } from '../../report/escape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import type { CliContext } from '../subcommand.ts';
@@ -39,4 +39,26 @@ export const promptForChoice = async <Value>(
     signal: run.cancelled,
   });
   return isCancel(selection) ? problem(INTERRUPTED) : ok((choices[selection] ?? first).value);
+};
+
+interface TextPrompt {
+  readonly question: string;
+  readonly initial?: string;
+  /** The error if there is no terminal, or if the answer is empty. */
+  readonly unanswered: string;
+}
+
+export const promptForText = async (
+  { terminal, run }: CliContext,
+  { question, initial = '', unanswered }: TextPrompt,
+): Promise<Result<string, StopReason>> => {
+  if (!terminal.isInteractive) return problem(unanswered);
+  const answer = await text({
+    message: question,
+    initialValue: initial,
+    output: process.stderr,
+    signal: run.cancelled,
+  });
+  if (isCancel(answer)) return problem(INTERRUPTED);
+  return answer.trim() === '' ? problem(unanswered) : ok(answer.trim());
 };

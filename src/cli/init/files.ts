@@ -1,14 +1,21 @@
 // Builds the config file and the workflow that `init` writes.
 
-import { parse } from 'yaml';
+import { type Document, isMap, isScalar, parse, parseDocument, stringify } from 'yaml';
 import type { ConfigFile } from '../../config/file.ts';
 import { INPUTS } from '../../config/inputs/inputs.ts';
 import { hasUrlCredentials } from '../../config/providers/prometheus-address.ts';
 import { formatConfigAsYaml, GENERATED_CONFIG_PATH } from '../../migrate/print/check.ts';
 import { CHECKOUT_ACTION_REF } from '../../migrate/print/files.ts';
-import { toActionsExpression } from '../../migrate/row.ts';
+import { type ConfigValues, toActionsExpression } from '../../migrate/row.ts';
+import type { UnknownRecord } from '../../util/shape.ts';
 
 export type InitInputValues = Readonly<Record<string, string>>;
+
+export interface CommentedInputs {
+  readonly values: InitInputValues;
+  /** The comments to write above inputs, by input name. */
+  readonly comments: InitInputValues;
+}
 
 /** These inputs describe the CLI invocation instead of the release, so `init` does not write them to files. */
 const INVOCATION_ONLY_INPUTS = ['command', 'kubeconfig', 'context', 'config', 'github-token'];
@@ -23,7 +30,7 @@ export interface SecretReference {
   readonly label: string;
 }
 
-const LEADING_INPUTS = ['deployment', 'service', 'route', 'weights', 'interval', 'prometheus', 'metrics'];
+const LEADING_INPUTS = ['deployment', 'service', 'route', 'weights', 'interval', 'prometheus', 'scrape', 'metrics'];
 
 const listInputsToWrite = (values: InitInputValues): typeof INPUTS => {
   const getSortRank = (name: string): number =>
@@ -44,14 +51,35 @@ const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], va
 };
 
 /** Parsing YAML values cannot fail here, because the flags have already been validated. */
-export const buildInitConfigFile = (values: InitInputValues): ConfigFile => {
+const toConfigEntries = (values: InitInputValues): ConfigValues => {
   const entries = listInputsToWrite(values)
     .filter((input) => belongsInConfigFile(input, values))
     .map(({ name, type }) => {
       const text = values[name] ?? '';
       return [name, type === 'yaml' || type === 'boolean' || /^[1-9]\d*$/.test(text) ? parse(text) : text];
     });
-  return { path: values['config'] ?? GENERATED_CONFIG_PATH, text: formatConfigAsYaml(Object.fromEntries(entries)) };
+  return Object.fromEntries(entries);
+};
+
+const addKeyComments = (document: Document, path: readonly string[], comments: InitInputValues): void => {
+  const map = document.getIn(path);
+  for (const { key } of isMap(map) ? map.items : []) {
+    if (isScalar(key)) key.commentBefore = comments[String(key.value)]?.replace(/^/gm, ' ') ?? null;
+  }
+};
+
+/** `services` has the inputs that differ between the Deployments of one release. */
+export const buildInitConfigFile = (
+  values: InitInputValues,
+  comments: InitInputValues = {},
+  services: ReadonlyMap<string, CommentedInputs> = new Map(),
+): ConfigFile => {
+  const overrides = Object.fromEntries([...services].map(([name, service]) => [name, toConfigEntries(service.values)]));
+  const content = { ...toConfigEntries(values), ...(services.size > 0 && { services: overrides }) };
+  const document = parseDocument(formatConfigAsYaml(content));
+  addKeyComments(document, [], comments);
+  for (const [name, service] of services) addKeyComments(document, ['services', name], service.comments);
+  return { path: values['config'] ?? GENERATED_CONFIG_PATH, text: document.toString({ lineWidth: 0 }) };
 };
 
 const toRepositorySecretName = (name: string): string => name.toUpperCase().replaceAll('-', '_');
@@ -75,6 +103,13 @@ export interface InitWorkflowOptions {
   readonly action: string;
   readonly branch: string;
   readonly references: readonly SecretReference[];
+  /** The steps that log in with OIDC. Without any, the workflow reads the secret KUBECONFIG. */
+  readonly loginSteps?: readonly UnknownRecord[] | undefined;
+  readonly imageSteps?: readonly UnknownRecord[] | undefined;
+  /** Inputs to write into the workflow, although the config file could hold them. */
+  readonly extraInputs?: InitInputValues;
+  /** A comment for the release step. */
+  readonly comment?: string | undefined;
 }
 
 const indentWorkflowStepYaml = (text: string): string => text.replace(/^(?=.)/gm, ' '.repeat(10));
@@ -92,9 +127,9 @@ const renderHelmSecretsEnv = (references: readonly SecretReference[]): string =>
     : `        env:\n${indentWorkflowStepYaml(formatConfigAsYaml(Object.fromEntries(variables)))}`;
 };
 
-const listExtraWorkflowPermissions = (values: InitInputValues): readonly string[] => {
+const listExtraWorkflowPermissions = (values: InitInputValues, usesOidc: boolean): readonly string[] => {
   const lines: string[] = [];
-  if (Object.keys(values).some((name) => name.endsWith('-login')))
+  if (usesOidc || Object.keys(values).some((name) => name.endsWith('-login')))
     lines.push('  id-token: write # cloud authentication\n');
   if (/\bworkflow\s*:/.test(values['checks'] ?? '')) lines.push('  actions: write # workflows in `checks`\n');
   if (values['deployment-record'] === 'true') lines.push('  deployments: write # deployment records\n');
@@ -103,9 +138,11 @@ const listExtraWorkflowPermissions = (values: InitInputValues): readonly string[
 
 export const buildInitWorkflowFile = (
   values: InitInputValues,
-  { action, branch, references }: InitWorkflowOptions,
+  { action, branch, references, loginSteps = [], imageSteps = [], extraInputs, comment }: InitWorkflowOptions,
 ): ConfigFile => {
-  const { deployment, config } = values;
+  const { config } = values;
+  const deployment = values['deployment']?.split(',')[0];
+  const usesOidc = loginSteps.length > 0;
   const inputs = listInputsToWrite(values)
     .filter((input) => !belongsInConfigFile(input, values))
     .map(({ name, secret }) => [
@@ -115,8 +152,11 @@ export const buildInitWorkflowFile = (
   const stepInputs = {
     ...Object.fromEntries(inputs),
     ...(config !== undefined && config !== GENERATED_CONFIG_PATH && { config }),
-    kubeconfig: toActionsExpression('secrets.KUBECONFIG'),
+    ...extraInputs,
+    ...(!usesOidc && { kubeconfig: toActionsExpression('secrets.KUBECONFIG') }),
   };
+  const earlierSteps = [...imageSteps, ...loginSteps].map((step) => stringify([step], { lineWidth: 0 }));
+  if (comment !== undefined) earlierSteps.push(`${comment.replace(/^/gm, '# ')}\n`);
   const text = `name: release ${deployment}
 on:
   push:
@@ -127,7 +167,7 @@ permissions:
   contents: read
   pull-requests: write # the report, as a comment
   statuses: write # the commit status
-${listExtraWorkflowPermissions(values).join('')}
+${listExtraWorkflowPermissions(values, usesOidc).join('')}
 # One release at a time. A new push waits instead of cancelling the running one.
 concurrency:
   group: release-${deployment}
@@ -141,7 +181,7 @@ jobs:
       - uses: ${CHECKOUT_ACTION_REF}
         with:
           persist-credentials: false
-      - uses: ${action}
+${earlierSteps.join('').replace(/^(?=.)/gm, ' '.repeat(6))}      - uses: ${action}
 ${renderHelmSecretsEnv(references)}        with:
 ${indentWorkflowStepYaml(formatConfigAsYaml(stepInputs))}`;
   return { path: `.github/workflows/release-${deployment}.yml`, text };
@@ -150,3 +190,6 @@ ${indentWorkflowStepYaml(formatConfigAsYaml(stepInputs))}`;
 /** The RBAC file goes next to the config file, by default at `.github/canary-rbac.yml`. */
 export const getRbacFilePath = (values: InitInputValues): string =>
   (values['config'] ?? GENERATED_CONFIG_PATH).replace(/(\.ya?ml)?$/, '-rbac.yml');
+
+export const getValuesFilePath = (values: InitInputValues): string =>
+  getRbacFilePath(values).replace(/rbac\.yml$/, 'values.yml');

@@ -62,12 +62,16 @@ export const discoverPrometheusAddresses = async (
   return listPrometheusAddresses(lists.flatMap((list) => (list.kind === 'ok' ? list.value : [])));
 };
 
-export type MetricsProbeResult =
-  /**
-   * Stable has request metrics. `preset` is the preset that `preset: auto` detected, or null if the metrics are not
-   * named after a preset.
-   */
-  { readonly hasData: true; readonly preset: string | null } | { readonly hasData: false; readonly why: string };
+export interface FoundMetrics {
+  readonly hasData: true;
+  /** The preset that `preset: auto` detected, or null if the metrics are not named after a preset. */
+  readonly preset: string | null;
+  readonly hasLatency: boolean;
+  /** The rule ids of pre-flight's findings about these metrics. */
+  readonly rules: readonly string[];
+}
+
+export type MetricsProbeResult = FoundMetrics | { readonly hasData: false; readonly why: string };
 
 /** Runs the pre-flight metrics check once, without waiting for new scrapes. */
 export const probeStableMetrics = async (input: PreflightContext): Promise<MetricsProbeResult> => {
@@ -86,5 +90,10 @@ export const probeStableMetrics = async (input: PreflightContext): Promise<Metri
   if (hasErrors(findings))
     return { hasData: false, why: findings.find(({ severity }) => severity === 'error')?.message ?? '' };
   const [name = ''] = metrics[0]?.name.split(':') ?? [];
-  return { hasData: true, preset: PRESET_NAMES.includes(name) ? name : null };
+  return {
+    hasData: true,
+    preset: PRESET_NAMES.includes(name) ? name : null,
+    hasLatency: metrics.some(({ kind }) => kind === 'latency'),
+    rules: findings.map(({ rule }) => rule),
+  };
 };

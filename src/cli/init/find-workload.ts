@@ -4,19 +4,42 @@ import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { stripImageTagAndDigest } from '../../kube/objects/image-name.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import { createListRef, DEPLOYMENT, type KubeObject } from '../../kube/objects/objects.ts';
+import { findManagingTool } from '../../kube/objects/owner.ts';
 import { buildRejectionFromFindings } from '../../model/rejection.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
-import { problem, type Result } from '../../util/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import type { CliContext } from '../subcommand.ts';
+import { isBuiltTogether, seemsToHoldData } from './app-images.ts';
 import { promptForChoice } from './choose.ts';
 import type { StopReason } from './shared.ts';
 
-const isManagedCanary = ({ metadata }: KubeObject): boolean => metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
+export const isManagedCanary = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
 
 const isInSystemNamespace = ({ metadata: { namespace = '' } }: KubeObject): boolean =>
   /^kube-|-system$/.test(namespace);
+
+/** Returns null unless the Helm CLI manages the Deployment. Flux's HelmRelease would undo an upgrade from outside. */
+export const findHelmReleaseName = (deployment: KubeObject): string | null => {
+  const owner = findManagingTool(deployment, []);
+  const isFromFlux = deployment.metadata.labels?.['helm.toolkit.fluxcd.io/name'] !== undefined;
+  return owner?.tool === 'helm' && !isFromFlux ? owner.name : null;
+};
+
+export const listRequestedDeployments = ({ run }: CliContext): readonly string[] =>
+  (run.inputs.values['deployment']?.match(/[^\s,]+/g) ?? []).map((name) =>
+    name.replace(/^deploy(ments?)?(\.apps)?\//i, ''),
+  );
+
+/** There is nothing to ask if all Deployments are one Helm release, whose images come from one commit. */
+const findSoleHelmApp = (deployments: readonly KubeObject[]): KubeObject | undefined => {
+  const releases = new Set(deployments.map((other) => `${other.metadata.namespace}/${findHelmReleaseName(other)}`));
+  const apps = deployments.filter((other) => !seemsToHoldData(other) && findHelmReleaseName(other) !== null);
+  const [image = '', ...otherImages] = apps.map((app) => listMainImages(app)[0] ?? '');
+  return releases.size === 1 && otherImages.every((other) => isBuiltTogether(image, other)) ? apps[0] : undefined;
+};
 
 /**
  * Selects the Deployment to release, from the requested namespace or else the kubeconfig context's. If no namespace was
@@ -27,9 +50,9 @@ export const selectDeploymentToRelease = async (
   cluster: Cluster,
 ): Promise<Result<KubeObject, StopReason>> => {
   const { inputs, cancelled } = cli.run;
-  const { namespace: requestedNamespace, deployment } = inputs.values;
+  const { namespace: requestedNamespace } = inputs.values;
   const namespace = requestedNamespace ?? cluster.defaultNamespace;
-  const name = deployment?.replace(/^deploy(ments?)?(\.apps)?\//i, '');
+  const [name] = listRequestedDeployments(cli);
   const filterCandidates = (deployments: readonly KubeObject[]): readonly KubeObject[] =>
     deployments.filter(
       (candidate) => !isManagedCanary(candidate) && (name === undefined || candidate.metadata.name === name),
@@ -50,6 +73,8 @@ export const selectDeploymentToRelease = async (
         (candidate) => name !== undefined || !isInSystemNamespace(candidate),
       );
   }
+  const helmApp = 'image' in inputs.values ? undefined : findSoleHelmApp(candidates);
+  if (helmApp !== undefined) return ok(helmApp);
   const [first, ...others] = candidates.map((value) => {
     const { namespace: deploymentNamespace = namespace, name: label } = value.metadata;
     return {
@@ -67,22 +92,24 @@ export const selectDeploymentToRelease = async (
 };
 
 /**
- * Selects the image repository to release. The container is the one in kubectl's `default-container` annotation, or
- * else the one with the Deployment's name. If none matches, the user chooses among the containers' images.
+ * Lists the image of the container in kubectl's `default-container` annotation, or else of the one with the Deployment's
+ * name. If none matches, lists one image of each repository.
  */
-export const selectImageRepository = async (
-  cli: CliContext,
-  deployment: KubeObject,
-): Promise<Result<string, StopReason>> => {
+export const listMainImages = (deployment: KubeObject): readonly string[] => {
   const template = asBuiltInKind('Deployment', deployment).spec?.template;
   const containers = template?.spec?.containers ?? [];
   const mainContainerName =
     template?.metadata?.annotations?.['kubectl.kubernetes.io/default-container'] ?? deployment.metadata.name;
   const mainContainers = containers.filter(({ name }) => name === mainContainerName);
-  const repositories = new Set(
-    (mainContainers.length > 0 ? mainContainers : containers).map(({ image = '' }) => stripImageTagAndDigest(image)),
-  );
-  const [first, ...others] = [...repositories].map((value) => ({ value, label: value, flags: `--image ${value}` }));
+  const images = (mainContainers.length > 0 ? mainContainers : containers).map(({ image = '' }) => image);
+  return [...Map.groupBy(images, stripImageTagAndDigest).values()].map(([image = '']) => image);
+};
+
+export const selectAppImage = async (cli: CliContext, deployment: KubeObject): Promise<Result<string, StopReason>> => {
+  const [first, ...others] = listMainImages(deployment).map((value) => {
+    const label = stripImageTagAndDigest(value);
+    return { value, label, flags: `--image ${label}` };
+  });
   if (first === undefined) return problem('The Deployment has no containers');
   return promptForChoice(cli, 'image', [first, ...others]);
 };

@@ -60,7 +60,7 @@ const NON_SECRET_KEY_PATTERN =
  * True if a Helm value is a secret, because its key has a name such as `password`. Unless the key is known to be
  * public, a value also counts if it is under `secrets` or looks random.
  */
-const isSecretHelmValue = (path: string, value: string): boolean => {
+export const isSecretHelmValue = (path: string, value: string): boolean => {
   const keys = path.split(/(?<!\\)\./);
   const key = keys.at(-1) ?? '';
   if (key === 'key' && /tolerations|affinity|matchExpressions|Ref\./i.test(path)) return false;

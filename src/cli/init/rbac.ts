@@ -1,5 +1,8 @@
 // The `rbac` subcommand prints the ServiceAccount and the RBAC permissions that a configuration needs.
+
+import { parseAllDocuments } from 'yaml';
 import { loadConfiguration } from '../../bootstrap/configure.ts';
+import { readWorkspaceFile } from '../../bootstrap/files/workspace-file.ts';
 import { listConfigErrors } from '../../config/read.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
@@ -7,10 +10,14 @@ import { buildInvalidConfigRejection } from '../../model/rejection.ts';
 import type { Spec } from '../../model/spec.ts';
 import { findRouterNamedByRouteInput } from '../../preflight/choose-route.ts';
 import { routers } from '../../routers/index.ts';
+import { asString } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { withInputValues } from '../invocation.ts';
+import { findCiVariable } from '../repository-defaults.ts';
 import type { CliContext } from '../subcommand.ts';
+import { getRbacFilePath } from './files.ts';
+import { collectPermissions } from './find-permissions.ts';
 import { buildRbacFileYaml } from './service-account.ts';
 import {
   buildCliPreflightInput,
@@ -90,6 +97,21 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
   });
 };
 
+/**
+ * After `init --auth oidc`, new Roles must stay bound to the cloud's user. The file is not read in CI, where a pull
+ * request could name its own user.
+ */
+const findUserInRbacFile = ({ run, workspace }: CliContext): string | null => {
+  const path = getRbacFilePath(run.inputs.values);
+  const file = readWorkspaceFile(workspace, path);
+  if (file.kind !== 'read' || findCiVariable(run.environment) !== undefined) return null;
+  const binding = [...parseAllDocuments(file.text)].find((document) => document.get('kind') === 'RoleBinding');
+  if (binding?.getIn(['subjects', 0, 'kind']) !== 'User') return null;
+  const user = asString(binding.getIn(['subjects', 0, 'name']));
+  run.log.headline(`From ${path}: user ${user}`);
+  return user;
+};
+
 export const printRbac = async (cli: CliContext): Promise<number> => {
   const config = readConfigForRbac(cli);
   if (!config.ok) return printWhySubcommandStopped(cli, config.problem);
@@ -97,7 +119,12 @@ export const printRbac = async (cli: CliContext): Promise<number> => {
   const cluster =
     cli.options['offline'] === true ? createOfflineCluster(spec) : await connectAndProbeCluster(cli, settings);
   if (!cluster.ok) return printWhySubcommandStopped(cli, cluster.problem);
-  const yaml = await buildRbacFileYaml(await buildCliPreflightInput({ ...cli, run }, config.value, cluster.value));
+  const input = await buildCliPreflightInput({ ...cli, run }, config.value, cluster.value);
+  const yaml = buildRbacFileYaml(
+    { namespace: input.namespace, deployment: spec.deployment },
+    await collectPermissions(cli, input),
+    asString(cli.options['ciUser']) ?? findUserInRbacFile(cli),
+  );
   if (cli.run.cancelled.aborted) return EXIT_CODES.interrupted;
   cli.terminal.out(yaml.trimEnd());
   return EXIT_CODES.ok;

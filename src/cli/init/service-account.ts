@@ -1,12 +1,12 @@
-// Builds the RBAC file, which has a ServiceAccount, its token Secret, Roles and RoleBindings.
+// Builds the RBAC file, which has Roles and RoleBindings for a ServiceAccount with a token, or for a cloud's user.
 
-import { listAllReleasePermissions, type PermissionsInput } from '../../commands/permissions.ts';
 import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import {
   formatRoleAndBindingYaml,
   formatServiceAccountYaml,
   groupPermissionsByNamespace,
 } from '../../kube/objects/rbac.ts';
+import type { NeededPermissions } from '../../preflight/needed-permissions.ts';
 
 export const CI_SERVICE_ACCOUNT = 'canary-rollout';
 
@@ -29,27 +29,23 @@ metadata:
 
 /**
  * All Deployments of a namespace share one ServiceAccount. Each Deployment has its own Roles, so that applying one RBAC
- * file does not overwrite another.
+ * file does not overwrite another. If `user` is set, the Roles are bound to it instead.
  */
-export const buildRbacFileYaml = async (input: PermissionsInput): Promise<string> => {
-  const { namespace, spec } = input;
-  const { permissions, watchdog } = await listAllReleasePermissions(input);
+export const buildRbacFileYaml = (
+  { namespace, deployment }: { readonly namespace: string; readonly deployment: string },
+  { permissions, watchdog }: NeededPermissions,
+  user: string | null,
+): string => {
   const buildRoleName = (roleNamespace: string): string => {
-    const workloadName = roleNamespace === namespace ? spec.deployment : `${namespace}-${spec.deployment}`;
+    const workloadName = roleNamespace === namespace ? deployment : `${namespace}-${deployment}`;
     return truncateNameWithHash(`${CI_SERVICE_ACCOUNT}-${workloadName}`, MAX_NAME_LENGTH);
   };
-  const documents = [
-    `# RBAC for canary releases of ${namespace}/${spec.deployment}.\n${formatServiceAccountYaml(CI_SERVICE_ACCOUNT, namespace)}`,
-    formatTokenSecretYaml(namespace),
-    ...groupPermissionsByNamespace(permissions, namespace).map(([roleNamespace, rolePermissions]) =>
-      formatRoleAndBindingYaml(
-        rolePermissions,
-        roleNamespace,
-        formatServiceAccountUser(namespace),
-        buildRoleName(roleNamespace),
-      ),
-    ),
-  ];
+  const documents: string[] = [];
+  if (user === null)
+    documents.push(formatServiceAccountYaml(CI_SERVICE_ACCOUNT, namespace), formatTokenSecretYaml(namespace));
+  const subject = user ?? formatServiceAccountUser(namespace);
+  for (const [roleNamespace, rolePermissions] of groupPermissionsByNamespace(permissions, namespace))
+    documents.push(formatRoleAndBindingYaml(rolePermissions, roleNamespace, subject, buildRoleName(roleNamespace)));
   if (watchdog !== null) documents.push(watchdog);
-  return documents.join('---\n');
+  return `# RBAC for canary releases of ${namespace}/${deployment}.\n${documents.join('---\n')}`;
 };

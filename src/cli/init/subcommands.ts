@@ -3,32 +3,50 @@
 import { Option } from 'commander';
 import type { Subcommand } from '../subcommand.ts';
 
-export const DEFAULT_ACTION_REF = 'OWNER/canary-rollout@v1';
+const buildCiUserOption = (): Option =>
+  new Option('--ci-user <name>', "The workflow's Kubernetes user with OIDC, in place of a ServiceAccount.");
 
 export const INIT_SUBCOMMAND: Subcommand = {
   name: 'init',
-  summary: 'Write a workflow, a config file and RBAC for a Deployment',
+  summary: 'Write a workflow, a config file and RBAC for a running app',
   details:
-    'Finds the Deployment, its Service, its route, Prometheus and a preset, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
+    'Finds the Deployment, its Helm release or kustomization, its route and its metrics, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
   inputs: [
     'deployment',
     'image',
+    'helm',
+    'apply',
     'service',
     'route',
     'prometheus',
     'scrape',
     'metrics',
+    'load',
     'weights',
     'interval',
     'config',
   ],
   options: [
+    new Option('--chart <path|url>', "The Helm release's chart: a path, an oci:// URL or a chart repository's URL."),
+    new Option(
+      '--values <path>',
+      'A values file of the Helm release. Repeatable. Default: the files that match it.',
+    ).argParser((path, earlier: readonly string[] = []) => [...earlier, path]),
+    new Option('--auth <method>', 'How the workflow logs in. oidc detects the cloud.').choices([
+      'token',
+      'oidc',
+      'eks',
+      'gke',
+      'aks',
+    ]),
+    buildCiUserOption(),
     new Option('--force', 'Overwrite existing files.'),
-    new Option('--without-metrics', 'Do not look for Prometheus.'),
-    new Option('--action <owner/repo@ref>', `The workflow's \`uses\`. Default: ${DEFAULT_ACTION_REF}.`),
+    new Option('--without-metrics', 'Do not look for metrics, and do not analyse logs.'),
+    new Option('--action <owner/repo@ref>', "The workflow's `uses`.").default('OWNER/canary-rollout@v1'),
   ],
   examples: [
     ['Set up a Deployment of the current context', ''],
+    ['A Helm release whose chart is in a registry', '-n shop --chart oci://ghcr.io/acme/charts/checkout'],
     [
       'Without questions',
       'checkout -n shop --route httproute/checkout --prometheus service://monitoring/prometheus:9090',
@@ -42,9 +60,12 @@ export const RBAC_SUBCOMMAND: Subcommand = {
   summary: 'Print the ServiceAccount and Roles that a configuration needs',
   details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',
   inputs: ['deployment', 'config', 'route', 'helm', 'apply'],
-  options: [new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.')],
+  options: [
+    buildCiUserOption(),
+    new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.'),
+  ],
   examples: [
-    ['Update the permissions after a change to .github/canary.yml', '-n shop | kubectl apply -f -'],
+    ['Update the permissions after a change to .github/canary.yml', '| kubectl apply -f -'],
     ['Without a cluster', 'checkout -n shop --route httproute/checkout --offline'],
   ],
   run: async (cli) => (await import('./rbac.ts')).printRbac(cli),

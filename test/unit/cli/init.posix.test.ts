@@ -78,7 +78,9 @@ describe('init', () => {
       shop.cluster.apply([buildService('monitoring', 'prometheus-node-exporter'), buildService('shop', 'prometheus')]);
       const repository = openRepository(laptop);
 
-      const { code, stdout, stderr } = await repository.cli('init --weights 50 --interval 1s --drain 1s');
+      const { code, stdout, stderr } = await repository.cli(
+        'init --weights 50 --interval 1s --drain 1s --action my-org/canary-rollout@v1',
+      );
 
       expect(code, stderr).toBe(0);
       expect(shop.cluster.calls.filter(({ verb }) => verb !== 'get' && verb !== 'list')).toEqual([]);
@@ -142,6 +144,29 @@ describe('init', () => {
     }),
   );
 
+  test(
+    'init --apply sets the image in a step, and its printed check plans a canary without -n',
+    withLaptopAndCluster({}, async (laptop, shop) => {
+      const kubeconfig = parse(readFileSync(shop.kubeconfigPath, 'utf8'));
+      kubeconfig.contexts[0].context.namespace = 'default';
+      writeFileSync(shop.kubeconfigPath, JSON.stringify(kubeconfig));
+      const { cli, read } = openRepository(laptop);
+      const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: buildShopObjects() });
+      laptop.write('k8s/app.json', manifest);
+
+      const { stdout } = await cli('init -n shop --apply k8s --without-metrics');
+      const plan = await cli(`${/canary-rollout (plan --tag \S+) --as /.exec(stdout)?.[1]} -o json`);
+
+      expect(JSON.parse(plan.stdout), plan.stdout).toMatchObject({ status: 'planned' });
+      expect(stdout).toContain('--tag 1.4.1@sha256:');
+      expect(read('k8s/app.json')).toBe(manifest);
+      // The step is for GNU sed, whose `-i` differs from that of macOS.
+      const script = parse(read(WORKFLOW_PATH)).jobs.release.steps[1].run.replace(' -i ', ' ');
+      const edited = await laptop.exec(['bash', '-c', script], { GITHUB_SHA: 'abc' }).done;
+      expect(edited.stdout.trim()).toBe(manifest.replace('checkout:1.4.1', 'checkout:abc'));
+    }),
+  );
+
   const SEVERAL_DEPLOYMENTS_AND_ROUTES = [
     ...buildShopObjects(),
     ...buildShopObjects({ name: 'cart' }),
@@ -170,7 +195,7 @@ describe('init', () => {
   );
 
   test(
-    'init in a terminal prompts for the Deployment and route, and writes nothing on Ctrl-C',
+    'init in a terminal prompts for the Deployment, route and load, and writes nothing on Ctrl-C',
     withLaptopAndCluster({ objects: SEVERAL_DEPLOYMENTS_AND_ROUTES }, async (laptop) => {
       const repository = openRepository(laptop);
       const ARROW_DOWN = '\x1b[B';
@@ -184,11 +209,16 @@ describe('init', () => {
       pty.type(`${ARROW_DOWN}\r`);
       await pty.shows(/Which route[\s\S]*httproute\/internal/);
       pty.type(`${ARROW_DOWN}${ARROW_DOWN}\r`);
+      await pty.shows(/Which analysis/);
+      pty.type(`${ARROW_DOWN}\r`);
+      await pty.shows(/Which path/);
+      pty.type('cart\r');
 
       expect(await pty.exited, pty.text()).toBe(0);
       expect(parse(repository.read(CONFIG_PATH))).toMatchObject({
         deployment: 'checkout',
         route: 'httproute/internal',
+        load: '/cart',
       });
     }),
   );

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: OWNER/canary-rollout@v1
+      - uses: my-org/canary-rollout@v1
         with:
           image: registry.example/checkout:${{ github.sha }}
           namespace: shop

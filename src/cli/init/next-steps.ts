@@ -1,0 +1,143 @@
+// Formats the guesses and the commands that `init` prints at the end.
+import { join, relative } from 'node:path';
+import { findCiVariable } from '../repository-defaults.ts';
+import type { CliContext } from '../subcommand.ts';
+import {
+  hasWorkflowExpression,
+  listReleaseSteps,
+  replaceCommitSha,
+  replaceWorkflowExpressions,
+} from '../workflow-steps.ts';
+import type { CloudLogin } from './cloud-login.ts';
+import { getRbacFilePath, type InitInputValues, listRepositorySecretNames, listWorkflowOnlyInputs } from './files.ts';
+import { formatGetTokenCommand } from './kubeconfig.ts';
+import type { ReleaseSetup } from './release-setup.ts';
+import type { InputsWithSecretReferences } from './secret-references.ts';
+import { formatServiceAccountUser } from './service-account.ts';
+import { quoteShellWord } from './shell.ts';
+
+export interface InitSummary extends InputsWithSecretReferences {
+  readonly setup: ReleaseSetup;
+  readonly login: CloudLogin | null;
+  readonly action: string;
+  readonly workflowPath: string;
+  readonly guesses: readonly string[];
+  /** The running image's tag with its digest, or null if that cannot be used for the check. */
+  readonly pinnedTag: string | null;
+}
+
+const EXAMPLE_TAG = 'example';
+
+/**
+ * Quotes a value for the shell, and replaces each `secrets.NAME` expression with the shell variable of the same name.
+ */
+const quoteWithSecretVariables = (text: string): string =>
+  text
+    .split(/\$\{\{ secrets\.(\w+) \}\}/)
+    .map((part, index) => (index % 2 === 1 ? `"$${part}"` : part && quoteShellWord(part)))
+    .join('');
+
+const formatInputsAsFlags = (values: InitInputValues, names: readonly string[]): readonly string[] => {
+  const flags: string[] = [];
+  for (const name of names) {
+    const value = values[name];
+    if (value !== undefined) flags.push(`--${name} ${quoteWithSecretVariables(value)}`);
+  }
+  return flags;
+};
+
+/** Paths are shown relative to the current directory, which may be below the repository root. */
+export const toPathFromCurrentDirectory = ({ workspace }: CliContext, path: string): string =>
+  relative(process.cwd(), join(workspace, path));
+
+const describeSecretReferences = ({ references }: InputsWithSecretReferences): string => {
+  if (references.length === 0) return '';
+  const commands = references.map(({ name, input, label }) => `  gh secret set ${name}  # ${label} in --${input}\n`);
+  return `
+These values look like credentials, so the workflow reads them from repository secrets.
+Set each to the text that the flag had, and export it under the same name for step 2:
+${commands.join('')}`;
+};
+
+/** `--tag` reads the workflow. Where it cannot, the workflow's inputs are spelled out. */
+const listCheckFlags = (cli: CliContext, { values, setup, pinnedTag }: InitSummary): readonly string[] => {
+  const tag = pinnedTag ?? EXAMPLE_TAG;
+  const { config, helm = '' } = values;
+  const local: Record<string, string> = config === undefined ? {} : { config: toPathFromCurrentDirectory(cli, config) };
+  const canUseTag =
+    setup.repositories.length > 0 &&
+    findCiVariable(cli.run.environment) === undefined &&
+    !hasWorkflowExpression(replaceCommitSha(helm, tag)) &&
+    !helm.includes('--post-renderer') &&
+    listReleaseSteps(cli.workspace).length === 1;
+  for (const name of [...listWorkflowOnlyInputs(values), ...Object.keys(setup.inputs)]) {
+    const text = replaceCommitSha(values[name] ?? '', tag);
+    if (canUseTag && !hasWorkflowExpression(text)) continue;
+    local[name] = text;
+    if (name !== 'helm') continue;
+    // Helm's command line expands variables itself.
+    const withVariables = text.replace(/\$\{\{\s*(?:secrets|vars|env)\.(\w+)\s*\}\}/g, '$${$1}');
+    local[name] = replaceWorkflowExpressions(withVariables, tag);
+  }
+  return [canUseTag ? `--tag ${tag}` : `-n ${values['namespace']}`, ...formatInputsAsFlags(local, Object.keys(local))];
+};
+
+const describeCheckedVersion = ({ setup, pinnedTag }: InitSummary): string => {
+  if (pinnedTag !== null) return ', with the running image as the new one';
+  return setup.repositories.length === 0 ? '' : '. The image is not pulled, so any new tag will do';
+};
+
+const listCloudLoginLines = ({ identity, commands, steps }: CloudLogin): readonly string[] => [
+  `# 3. Create ${identity} that trusts this repository`,
+  '#    (docs/guides/cloud-authentication.md), then tell the workflow about it',
+  ...commands,
+  ...[...new Set(JSON.stringify(steps).match(/(?<=\{\{ vars\.)\w+/g))].map((name) => `gh variable set ${name}`),
+];
+
+const describeWorkflowEdits = (cli: CliContext, { action, setup, values, workflowPath }: InitSummary): string => {
+  const edits: string[] = [];
+  if (action.startsWith('OWNER/')) edits.push('replace OWNER with the account that hosts the action');
+  if (setup.repositories.length > 0)
+    edits.push(`add your job that pushes ${setup.repositories.join(', ')} with the commit's SHA as the tag`);
+  else if (!('helm' in cli.run.inputs.values))
+    edits.push('helm' in values ? 'set the new image in `helm`' : 'add a step that sets the new image in the files');
+  if (edits.length === 0) return 'Commit and push';
+  return `In ${toPathFromCurrentDirectory(cli, workflowPath)},\n  #    ${edits.join(', and\n  #    ')}. Then commit and push`;
+};
+
+export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): string => {
+  const { values, login, guesses, setup } = summary;
+  const { namespace = '', kubeconfig = '' } = values;
+  // `--kubeconfig` is printed only if it looks like a path, because a kubeconfig's contents are a secret.
+  const clusterFlags = formatInputsAsFlags(
+    values,
+    /^[\w@+:./~ -]{1,200}$/.test(kubeconfig) ? ['kubeconfig', 'context'] : ['context'],
+  );
+  const formatCommand = (...words: readonly string[]): string => [...words, ...clusterFlags].join(' ');
+  const user = quoteShellWord(login?.user ?? formatServiceAccountUser(namespace));
+  const tokenLines = [
+    '# 3. Store its kubeconfig as a repository secret. The token does not expire',
+    `${formatGetTokenCommand(formatCommand(`kubectl -n ${namespace}`))} |`,
+    `  ${formatCommand(`${cli.name} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG`,
+  ];
+  const loginLines = [
+    ...(login === null ? tokenLines : listCloudLoginLines(login)),
+    ...listRepositorySecretNames(values).map((name) => `gh secret set ${name}`),
+  ];
+  const guessList = guesses.length === 0 ? '' : `\nGuessed:\n${guesses.map((guess) => `  - ${guess}\n`).join('')}`;
+  const runHint =
+    setup.repositories.length === 0
+      ? ''
+      : `\n\nOr release from here: ${formatCommand(cli.name, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
+  return `${guessList}${describeSecretReferences(summary)}
+Next:
+  # 1. Create the ${login === null ? 'ServiceAccount and its' : "workflow's"} permissions
+  ${formatCommand('kubectl apply -f', quoteShellWord(toPathFromCurrentDirectory(cli, getRbacFilePath(values))))}
+
+  # 2. Check a release under those permissions${describeCheckedVersion(summary)}. Nothing is changed
+  ${formatCommand(`${cli.name} plan`, ...listCheckFlags(cli, summary), `--as ${user}`)}
+
+  ${loginLines.join('\n  ')}
+
+  # 4. ${describeWorkflowEdits(cli, summary)}${runHint}`;
+};
