@@ -42,6 +42,7 @@ import {
   type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
 } from './service/overdispersion.ts';
+import { addScrapesToTimeline } from './timeline.ts';
 
 const MAX_TRACKED_PODS = 50;
 /** Pod names are truncated to this length, because they come from an untrusted metric label. */
@@ -205,7 +206,11 @@ const updateVersionCounts = (
     gap: pollCounts.gap,
     readings: pollCounts.analysed,
     targets: pollCounts.pods,
-    metric: { ...next, ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.pods, scrapes) },
+    metric: {
+      ...next,
+      ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.pods, scrapes),
+      timeline: addScrapesToTimeline(rollout, poll.spec, next, version, pollCounts.readings),
+    },
   };
 };
 

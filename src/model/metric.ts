@@ -13,6 +13,7 @@ import {
   widenSchemaType,
 } from './schema.ts';
 import { PRESET_FAILURE_CAUSES } from './signals.ts';
+import { metricTimelineSchema } from './timeline.ts';
 
 // Types and schemas for the state of one metric's canary analysis.
 
@@ -403,6 +404,8 @@ export const metricStateSchema = z.object({
    * stops when stable is updated. The field is not saved if the state would be too large.
    */
   counts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
+  /** Both versions' values over time, for the report's charts. The field is not saved if the state would be too large. */
+  timeline: metricTimelineSchema.exactOptional(),
   /** The HTTP routes that `counts` lists individually. */
   routes: z.array(textSchema).max(100).exactOptional(),
   /** The time up to which every canary pod has been scraped. */

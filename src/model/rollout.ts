@@ -41,6 +41,7 @@ import {
   widenSchemaType,
 } from './schema.ts';
 import { serviceProfileSchema } from './service-profile.ts';
+import { weightChangesSchema } from './timeline.ts';
 import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
 
 // Types and schemas for the state of a rollout, and for the effects of its state machine.
@@ -340,6 +341,8 @@ export const rolloutSchema = z.object({
   metrics: z.array(widenSchemaType<MetricState>(metricStateSchema)).max(1000),
   /** The records of the steps that have started. */
   steps: z.array(stepRecordSchema).max(1000),
+  /** The canary's verified weights, oldest first, for the report's charts. Earlier versions did not record them. */
+  weightChanges: weightChangesSchema.exactOptional(),
   /** The reasons why the rollout is waiting at the moment. */
   waits: z.array(waitSchema).max(1000),
   /**

@@ -11,6 +11,7 @@ import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/applic
 import type { Ms } from '../util/units.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
 import { buildCommandAuditSection } from './audit.ts';
+import { buildChartSection } from './chart/section.ts';
 import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
 import { buildConfigChangesSection } from './config-changes.ts';
 import {
@@ -77,16 +78,22 @@ export interface ReportOptions {
  * identifies it is not included.
  */
 export const renderPullRequestComment = (subject: ReportSubject, options: ReportOptions): string =>
-  renderReportDocument(buildReportDocument(subject, options), 'folded', COMMENT_SIZE_LIMIT);
+  renderReportDocument(buildDocumentWithCharts(subject, options), 'folded', COMMENT_SIZE_LIMIT);
 
 /**
  * Renders the job summary and the report file, in at most 900,000 bytes. They have the text of the pull request
  * comment, with its details expanded.
  */
 export const renderJobSummary = (subject: ReportSubject, options: ReportOptions): string =>
-  renderReportDocument(buildReportDocument(subject, options), 'unfolded', SUMMARY_SIZE_LIMIT);
+  renderReportDocument(buildDocumentWithCharts(subject, options), 'unfolded', SUMMARY_SIZE_LIMIT);
 
-export const buildReportDocument = (subject: ReportSubject, options: ReportOptions): ReportDocument => ({
+/** Builds the report for readers that cannot draw Mermaid, such as a terminal. */
+export const buildReportDocument = (subject: ReportSubject, options: ReportOptions): ReportDocument => {
+  const document = buildDocumentWithCharts(subject, options);
+  return { ...document, sections: document.sections.filter(({ isChart }) => !isChart) };
+};
+
+const buildDocumentWithCharts = (subject: ReportSubject, options: ReportOptions): ReportDocument => ({
   actionUrl: options.actionUrl ?? null,
   headline: renderHeadlineMarkdown(subject, options.now, options.cluster),
   sections: [
@@ -105,6 +112,7 @@ const buildReportSections = (subject: ReportSubject, options: ReportOptions): re
       buildReportSection(null, [rollout.phase === 'rolled-back' ? ROLLBACK_DOCS_HINT : null]),
       ...buildPodDiagnosticsSections(rollout, diagnostics, options.podLines),
       buildWarningsSection(rollout.warnings),
+      buildChartSection(rollout, options.now),
       buildCommandAuditSection(rollout),
       buildPodLogsSection(options.pods, options.podLines),
       buildPreflightNotesSection(rollout),
@@ -174,7 +182,8 @@ const buildRolloutSections = (
   buildConfigChangesSection(rollout),
   buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.application),
   buildWarningsSection(rollout.warnings),
-  ...buildOtherMemberSections(rollout),
+  buildChartSection(rollout, options.now),
+  ...buildOtherMemberSections(rollout, options.now),
   buildCommandAuditSection(rollout),
   buildPodLogsSection(options.pods, options.podLines),
   buildCheckWorkflowsSection(rollout),

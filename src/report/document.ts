@@ -16,6 +16,8 @@ export interface ReportSection {
   /** The title of a collapsible section. Null if the section is always visible. */
   readonly title: InlineText | null;
   readonly body: string;
+  /** True for charts, which only get the space that the text leaves. */
+  readonly isChart?: true;
 }
 
 export interface SizeLimit {
@@ -55,23 +57,26 @@ export const renderReportDocument = (
   limit: SizeLimit,
 ): string => {
   const headline = withDocsLinks(document.headline, document.actionUrl);
-  const blocks = [headline];
+  const keptBlocks = new Map<ReportSection, string>();
   const omittedTitles: string[] = [];
   const maxSize = limit.maximum - OMISSION_NOTICE_SIZE;
   let usedSize = limit.size(headline);
-  for (const reportSection of document.sections) {
+  const chartsLast = document.sections.toSorted((a, b) => Number(a.isChart ?? false) - Number(b.isChart ?? false));
+  for (const reportSection of chartsLast) {
     const block = withDocsLinks(
       details === 'folded' ? renderCollapsedSection(reportSection) : renderExpandedSection(reportSection),
       document.actionUrl,
     );
     const size = limit.size(block) + 2;
     if (usedSize + size > maxSize) {
-      omittedTitles.push(reportSection.title === null ? 'the table' : inlineTextToMarkdown(reportSection.title));
+      const untitledName = reportSection.isChart ? 'the charts' : 'the table';
+      omittedTitles.push(reportSection.title === null ? untitledName : inlineTextToMarkdown(reportSection.title));
       continue;
     }
-    blocks.push(block);
+    keptBlocks.set(reportSection, block);
     usedSize += size;
   }
+  const blocks = [headline, ...document.sections.flatMap((section) => keptBlocks.get(section) ?? [])];
   if (omittedTitles.length > 0)
     blocks.push(`<sub>Omitted to fit GitHub's size limit: ${omittedTitles.join('; ')}.</sub>`);
   return `${blocks.join('\n\n')}\n`;

@@ -5,6 +5,8 @@ import type { PlanDetails } from '../model/outcome.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { formatRate, formatWeight } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
+import { buildChartSection } from './chart/section.ts';
 import type { ReportSection } from './document.ts';
 import { buildReportSection } from './document.ts';
 import { countCanaryRequestsAndFailures } from './harm.ts';
@@ -92,16 +94,17 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
 };
 
 /** Builds the sections of the Deployments that the rest of the report does not describe. */
-export const buildOtherMemberSections = ({ plan, members = [] }: Rollout): readonly (ReportSection | null)[] =>
+export const buildOtherMemberSections = ({ plan, members = [] }: Rollout, now: Ms): readonly (ReportSection | null)[] =>
   members
     .filter((member) => member.plan.target.deployment !== plan.target.deployment)
-    .map((member) =>
+    .flatMap((member) => [
       buildReportSection(inlineText`Steps of ${member.plan.target.deployment}`, [
         renderPreviewInstructions(member),
         ...renderDryRunResults(member),
         member.steps.length === 0 ? null : renderStepTable(member),
       ]),
-    );
+      buildChartSection(member, now, inlineText`Charts of ${member.plan.target.deployment}`),
+    ]);
 
 export const buildGroupPlanSection = ({ plan, members = [] }: PlanDetails): ReportSection | null => {
   const rows = listNamedDeployments(plan.target).map((deployment) => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { readCharts } from '../pictures/mermaid.ts';
 import { buildPullRequestEvent } from '../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { ReleaseRun, Shop } from './shop.ts';
@@ -61,6 +62,12 @@ describe.concurrent('a release that fails requests', () => {
       expect(comment?.body).toMatch(/🔴 checkout: `1\.5\.0-bad50` rolled back at 20%/);
       expect(comment?.body).toContain('**What failed**: `errors`: canary ');
       expect(comment?.body).toContain('All traffic is on `1.4.1` again');
+      for (const report of [comment?.body ?? '', release.summary]) {
+        const [weights, errors] = readCharts(report);
+        expect(weights?.lines.at(-1)?.y).toEqual([20, 20, 0, 0]);
+        expect(Math.max(...(errors?.lines.at(-1)?.y ?? []))).toBeGreaterThan(25);
+      }
+      expect(release.stdout).not.toContain('xychart');
       expect(shop.github.statuses.at(-1)).toMatchObject({ sha: HEAD_SHA, state: 'failure' });
     }),
   );

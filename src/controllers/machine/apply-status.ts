@@ -8,6 +8,7 @@ import {
 } from '../../model/external.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Phase, Rollout, StepMetric, StepRecord, Wait } from '../../model/rollout.ts';
+import { addWeightChange } from '../../model/timeline.ts';
 import { buildTrafficSplitFromWeight } from '../../model/traffic.ts';
 import { createStageState } from '../../rollout/machine/stage.ts';
 import { updateStepRecord } from '../../rollout/machine/steps.ts';
@@ -48,6 +49,10 @@ export const applyControllerStatus = (
     ...withUpdatedSteps,
     phase: isStopping ? 'rolling-back' : ROLLOUT_PHASE_BY_CONTROLLER_PHASE[standing.phase],
     traffic: computeTrafficState(withUpdatedSteps, standing, now),
+    ...(standing.weight !== null &&
+      standing.phase !== 'promoted' && {
+        weightChanges: addWeightChange(previous.weightChanges, standing.weight, now),
+      }),
     waits,
     paused: waits[0]?.kind === 'paused' ? { by: waits[0].by, since: waits[0].since } : null,
     finishedAt: isControllerReleaseOver(standing) ? now : null,

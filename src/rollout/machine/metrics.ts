@@ -30,6 +30,7 @@ import {
   checkValueAgainstThresholds,
   explainBreachCausedByOldVersion,
 } from '../../analysis/thresholds/threshold.ts';
+import { addMeasurementToTimeline } from '../../analysis/timeline.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { MeasuredSpec, MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
@@ -340,5 +341,6 @@ const recordQueryMeasurement = (
     subject,
   });
   const counts = { value, measurements, failed, failedInAll, verdict };
-  return { ...metric, ...counts, noDataSince: null, noDataWhy: null, sampledAt: now };
+  const timeline = addMeasurementToTimeline(spec, metric, value, now);
+  return { ...metric, ...counts, timeline, noDataSince: null, noDataWhy: null, sampledAt: now };
 };

@@ -5,6 +5,7 @@ import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import { type Effect, type Observation, RETRY_NEVER, type Rollout, type Stage } from '../../model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../model/rollout-events.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
+import { addWeightChange } from '../../model/timeline.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';
 import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
@@ -258,6 +259,7 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
     ...rollout,
     stage: { ...rollout.stage, verifiedAt: now },
     traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung, wayBackDoneAt },
+    weightChanges: addWeightChange(rollout.weightChanges, rollout.traffic.wanted.canary, now),
     ...markRechecksRestored(rollout, now),
     ...(rollout.traffic.wanted.canary === ALL_TRAFFIC && { hadAllTraffic: true }),
   };

@@ -41,8 +41,8 @@ const MAX_TEXT_LENGTH = 4_000;
  * Serialises a rollout for its ConfigMap. Effects in progress are not saved, because a resumed rollout polls again.
  * Neither is the last point read from each metric series, because a resumed rollout drops each series' first sample.
  *
- * Long texts, old commands and old warnings are truncated. If the state is still too large, the metrics of the oldest
- * steps are dropped, and then the counts by HTTP route.
+ * Long texts, old commands and old warnings are truncated. If the state is still too large, the charts' data is
+ * dropped, then the metrics of the oldest steps, and then the counts by HTTP route.
  */
 export const serialiseRollout = (
   rollout: Rollout,
@@ -79,12 +79,16 @@ export const serialiseRollout = (
     const steps = rest.steps.map((step, index) => (index < strippedSteps ? { ...step, metrics: [] } : step));
     state = `${JSON.stringify({ ...bounded, steps }, truncateLongStrings).slice(0, -1)},"plan":${planText}}`;
     if (Buffer.byteLength(state) <= MAX_STATE_BYTES) return state;
+    if (rest.metrics.some(({ timeline }) => timeline !== undefined))
+      return serialiseRollout({ ...rollout, metrics: rest.metrics.map(withoutTimeline) }, holder);
   }
   const hasRoutes = rest.metrics.some(
     ({ counts, responses, latency }) => (counts ?? responses ?? latency) !== undefined,
   );
   return hasRoutes ? serialiseRollout({ ...rollout, metrics: rest.metrics.map(withoutPerRouteCounts) }, holder) : state;
 };
+
+const withoutTimeline = ({ timeline: _timeline, ...metric }: MetricState): MetricState => metric;
 
 const withoutPerRouteCounts = ({
   counts: _counts,
