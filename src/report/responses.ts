@@ -189,11 +189,13 @@ const computeMeanLatency = (counts: RouteCounts): number =>
 const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
   if (sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
   const figures: string[] = [];
-  if (hasBuckets(counts))
-    figures.push(
-      `p50 ${formatHistogramQuantile(counts, 0.5, unitMs)}`,
-      `p99 ${formatHistogramQuantile(counts, 0.99, unitMs)}`,
-    );
+  if (hasBuckets(counts)) {
+    const p99 = formatHistogramQuantile(counts, 0.99, unitMs);
+    const p50 = formatHistogramQuantile(counts, 0.5, unitMs);
+    // If even p99 is in the histogram's first bucket, p50 would only repeat that bucket's bound.
+    if (!p99.startsWith('under')) figures.push(`p50 ${p50}`);
+    figures.push(`p99 ${p99}`);
+  }
   const meanMs = computeMeanLatency(counts) * unitMs;
   if (meanMs > 0) figures.push(`mean ${formatNumber(Number(meanMs.toPrecision(2)), 'ms')}`);
   return figures.join(', ');

@@ -350,13 +350,32 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
     computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
   if (isBelowFloor)
     return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
-  if (evidence.subject.failures === 0)
-    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(computeZeroFailureUpperBound(evidence, withLearnedDispersion(calibration, mostInformativeStream).phi))} (95% confidence)`;
+  if (evidence.subject.failures === 0) {
+    const maxRate = computeZeroFailureUpperBound(
+      evidence,
+      withLearnedDispersion(calibration, mostInformativeStream).phi,
+    );
+    if (!isInformativeUpperBound(maxRate, evidence)) return NO_USEFUL_BOUND_TEXT;
+    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(maxRate)} (95% confidence)`;
+  }
   if (isClearlyBetterThanOtherVersion(evidence))
     return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
   const bound = findRiskRatioUpperBound(evidence);
-  return bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
+  if (bound === null || bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
+  return isInformativeUpperBound(bound * computeReferenceRate(evidence), evidence)
+    ? formatConfidenceBound(bound, subject)
+    : NO_USEFUL_BOUND_TEXT;
 };
+
+const NO_USEFUL_BOUND_TEXT = 'Too few requests to rule out a regression';
+/** A higher bound, such as "less than 50x stable's rate", reads like a finding and rules out almost nothing. */
+const MAX_REPORTED_RISK_RATIO = 10;
+
+const computeReferenceRate = ({ reference }: Evidence): number => reference.failures / Math.max(1, reference.requests);
+
+/** True if an upper bound on the failure rate is closer to the other version's rate than to a total failure. */
+const isInformativeUpperBound = (maxRate: number, evidence: Evidence): boolean =>
+  maxRate < (computeReferenceRate(evidence) + 1) / 2;
 
 /**
  * True if the other version fails at least twice as often as the version under test, with enough failures to rule out
