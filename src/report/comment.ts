@@ -36,9 +36,10 @@ import {
 import { toMarkdownCodeBlock } from './escape.ts';
 import { buildGroupStatusSection, buildOtherMemberSections } from './group.ts';
 import { renderAutoscalerNoteForPausedRollout, renderHaltedRolloutAdvice, renderLastObservedState } from './halted.ts';
-import { renderHeadlineMarkdown } from './headline.ts';
+import { buildReportHeadline, renderHeadlineMarkdown } from './headline.ts';
 import {
   boldText,
+  findShortenedMessage,
   inlineCode,
   inlineText,
   inlineTextToMarkdown,
@@ -99,9 +100,22 @@ const buildDocumentWithCharts = (subject: ReportSubject, options: ReportOptions)
   sections: [
     buildOtherClusterSection(options.others ?? []),
     buildSearchScopeSection(subject),
-    ...buildReportSections(subject, options),
+    ...withFullReason(buildReportSections(subject, options), subject, options.now),
   ].filter((part) => part !== null),
 });
+
+/** Puts the whole of a message that the headline shortened below it, unless a visible section already has it. */
+const withFullReason = (
+  sections: readonly (ReportSection | null)[],
+  subject: ReportSubject,
+  now: Ms,
+): readonly (ReportSection | null)[] => {
+  const message = findShortenedMessage(buildReportHeadline(subject, now));
+  if (message === null) return sections;
+  const markdown = inlineTextToMarkdown(message);
+  if (sections.some((section) => section?.title === null && section.body.includes(markdown))) return sections;
+  return [buildReportSection(null, [`**Reason**: ${markdown}.`]), ...sections];
+};
 
 const buildReportSections = (subject: ReportSubject, options: ReportOptions): readonly (ReportSection | null)[] => {
   const rollout = findReportedRollout(subject);
@@ -176,7 +190,7 @@ const buildRolloutSections = (
   buildReportSection(null, renderDryRunResults(rollout)),
   // A rollout that ended before its first step has no step table.
   buildReportSection(null, [
-    rollout.steps.length === 0 && rollout.finishedAt !== null ? null : renderStepTable(rollout),
+    rollout.steps.length === 0 && rollout.finishedAt !== null ? null : renderStepTable(rollout, options.now),
     renderControlCommandsHint(rollout),
   ]),
   buildConfigChangesSection(rollout),

@@ -12,7 +12,7 @@ import { buildReportSection } from './document.ts';
 import { countCanaryRequestsAndFailures } from './harm.ts';
 import { formatNotAnalysedSuffix } from './headline.ts';
 import type { InlineText } from './inline.ts';
-import { inlineCode, inlineText, joinInlineText, messageToInlineText } from './inline.ts';
+import { inlineCode, inlineText, joinInlineText, MAX_MESSAGE_LENGTH, messageToInlineText } from './inline.ts';
 import type { TableColumn } from './markdown-table.ts';
 import { renderMarkdownTable } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';
@@ -58,7 +58,7 @@ const describeEndedMember = (member: Rollout, verb: string, members: readonly Ro
   const { reason } = member;
   if (members.some((other) => other.reason?.isReleaseWide)) return inlineText`⏹️ ${verb}, as the release failed`;
   if (reason?.deployment !== undefined) return inlineText`⏹️ ${verb} because of ${inlineCode(reason.deployment)}`;
-  return inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}: ${messageToInlineText(reason?.text ?? '')}`;
+  return inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}: ${messageToInlineText(reason?.text ?? '', MAX_MESSAGE_LENGTH)}`;
 };
 
 const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {
@@ -101,7 +101,7 @@ export const buildOtherMemberSections = ({ plan, members = [] }: Rollout, now: M
       buildReportSection(inlineText`Steps of ${member.plan.target.deployment}`, [
         renderPreviewInstructions(member),
         ...renderDryRunResults(member),
-        member.steps.length === 0 ? null : renderStepTable(member),
+        member.steps.length === 0 ? null : renderStepTable(member, now),
       ]),
       buildChartSection(member, now, inlineText`Charts of ${member.plan.target.deployment}`),
     ]);

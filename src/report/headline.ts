@@ -25,6 +25,7 @@ import {
   inlineTextToPlain,
   linkWorkflowRunsInMessage,
   messageToInlineText,
+  toHeadlineClause,
 } from './inline.ts';
 import { describeLoadFailure } from './load.ts';
 import { formatUtcTimeToMinute } from './numbers.ts';
@@ -76,9 +77,7 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
     reason?.code === 'metric-failed' &&
     plan.metrics.some((metric) => metric.name === reason.metric);
   const cause =
-    isWorkflowMetric || reason === null
-      ? workflowMetricCause
-      : inlineText`: ${messageToInlineText(reason.text.replace(/\.$/, ''))}`;
+    isWorkflowMetric || reason === null ? workflowMetricCause : inlineText`: ${toHeadlineClause(reason.text, now)}`;
   const stepText = followed?.standing.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
   const statusText = inlineText`${messageToInlineText(describeExternalControllerStatus(rollout))}${stepText}`;
   switch (rollout.phase) {
@@ -93,7 +92,7 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
     case 'rolling-back':
       return inlineText`🔴 ${name}: rolling back ${to}${cause} · waiting for ${title} to shift traffic back`;
     case 'halted':
-      return inlineText`⛔ ${name}: ${to} halted: ${messageToInlineText(reason?.text ?? '')}`;
+      return inlineText`⛔ ${name}: ${to} halted: ${toHeadlineClause(reason?.text ?? '', now)}`;
     case 'left':
       return inlineText`🟠 ${name}: ${to} is in progress, and no job follows it: ${statusText}`;
     default:
@@ -165,7 +164,7 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
     return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.rechecks?.at(-1)?.reason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
     case 'preparing':
-      return buildStartingHeadline(rollout);
+      return buildStartingHeadline(rollout, now);
     case 'promoting':
       if (rollout.undoes) {
         return inlineText`🔴 ${deployment}: rolling back to ${from}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
@@ -180,12 +179,12 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   }
 };
 
-const buildStartingHeadline = (rollout: Rollout): InlineText => {
+const buildStartingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const { from, to } = formatOldAndNewVersion(rollout.plan);
   const startError = findCanaryStartError(rollout);
   return startError === null
     ? inlineText`🟡 ${formatDeploymentNameFromPlan(rollout.plan)}: starting canary ${to} next to ${from}, no traffic yet`
-    : inlineText`🟠 ${formatDeploymentNameFromPlan(rollout.plan)}: ${to} is not starting and has no traffic: ${messageToInlineText(startError)}`;
+    : inlineText`🟠 ${formatDeploymentNameFromPlan(rollout.plan)}: ${to} is not starting and has no traffic: ${toHeadlineClause(startError, now)}`;
 };
 
 const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
@@ -222,7 +221,7 @@ const describeHoldReason = (rollout: Rollout, wait: Wait, weight: BasisPoints, n
     case 'no-data':
       return inlineText`held at ${formatWeight(weight)}: no data for ${inlineCode(wait.metric)} from the canary for ${formatDuration(now - wait.since)}`;
     case 'evidence':
-      return inlineText`held at ${formatWeight(weight)}: ${messageToInlineText(wait.why)}`;
+      return inlineText`held at ${formatWeight(weight)}: ${toHeadlineClause(wait.why, now)}`;
     case 'paused':
       return inlineText`paused at ${formatWeight(weight)} ${formatPausedBy(wait.by)} · rolls back at ${formatUtcTimeToMinute(getPauseDeadline(rollout, wait.since), now)} unless resumed · ${formatStepPosition(rollout)}`;
     case 'approval':
@@ -268,7 +267,8 @@ const formatReasonSuffix = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, 
   if (reason.cause === 'oom-killed') return inlineText`: the canary ran out of memory (OOMKilled)`;
   if (reason.code === 'metric-failed' && reason.metric !== null)
     return inlineText`: ${describeFailedMetric(plan.metrics, reason.metric, reason.cause)}`;
-  return inlineText`: ${formatReasonClause(reason, now)}`;
+  const images = plan.target.images.map(({ image }) => image);
+  return inlineText`: ${toHeadlineClause(reason.text, now, images)}`;
 };
 
 const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): InlineText => {
@@ -396,13 +396,13 @@ const buildFirstReleaseHeadline = (
       return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary`;
     if (status === 'promoted')
       return inlineText`🟢 ${deployment}: applied without a canary, because its pods do not change`;
-    return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: ${formatReasonClause(reason, now)}`;
+    return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: ${toHeadlineClause(reason.text, now, subject.images)}`;
   }
   if (status === 'planned')
     return inlineText`⚪ ${deployment}: plan: it does not exist yet and would be created without canary analysis`;
   if (status === 'promoted')
     return inlineText`🟢 ${deployment}: first release: created and ready, without canary analysis`;
-  return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: first release: ${formatReasonClause(reason, now)}`;
+  return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: first release: ${toHeadlineClause(reason.text, now, subject.images)}`;
 };
 
 const buildRejectedHeadline = (

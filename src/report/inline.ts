@@ -1,3 +1,4 @@
+import { isLongMessage, shortenMessage } from '../util/shorten.ts';
 import type { Ms } from '../util/units.ts';
 import { escapeMarkdownText, toMarkdownInlineCode, toSafeLinkUrl, toSafeSingleLine } from './escape.ts';
 import { formatUtcTimeToMinute } from './numbers.ts';
@@ -20,6 +21,7 @@ type InlinePart =
   | { readonly kind: 'text'; readonly text: string; readonly limit?: number }
   | { readonly kind: 'code'; readonly text: string }
   | { readonly kind: 'strong'; readonly inner: InlineText }
+  | { readonly kind: 'shortened'; readonly inner: InlineText; readonly whole: InlineText }
   | { readonly kind: 'link'; readonly text: string; readonly url: string };
 
 const createInlineText = (parts: readonly InlinePart[]): InlineText => ({ kind: 'inline', parts });
@@ -77,6 +79,25 @@ const RUN_URL_OR_TIMESTAMP =
 export const linkWorkflowRunsInMessage = (message: string, now: Ms): InlineText =>
   parseBacktickCode(message, (text) => parseRunUrlsAndTimestamps(text, now));
 
+/** The most characters of an error to show. A halt's reason can hold a metric's verdict and the error that followed. */
+export const MAX_MESSAGE_LENGTH = 1_200;
+
+/** Converts a message to a clause of a headline. If it is shortened, `findShortenedMessage` returns the whole. */
+export const toHeadlineClause = (text: string, now: Ms, images: readonly string[] = []): InlineText => {
+  const message = text.replace(/\.$/, '');
+  const { parts } = linkWorkflowRunsInMessage(message, now);
+  const whole = createInlineText(
+    parts.map((part) => (part.kind === 'text' ? { ...part, limit: MAX_MESSAGE_LENGTH } : part)),
+  );
+  // A message may be long only because of a URL, which becomes a short link.
+  if (!isLongMessage(inlineTextToPlain(whole))) return whole;
+  const inner = linkWorkflowRunsInMessage(shortenMessage(message, images), now);
+  return createInlineText([{ kind: 'shortened', inner, whole }]);
+};
+
+export const findShortenedMessage = ({ parts }: InlineText): InlineText | null =>
+  parts.find((part) => part.kind === 'shortened')?.whole ?? null;
+
 const parseRunUrlsAndTimestamps = (message: string, now: Ms): readonly InlinePart[] => {
   const parts: InlinePart[] = [];
   let end = 0;
@@ -115,6 +136,8 @@ const inlinePartToMarkdown = (part: InlinePart): string => {
       return renderKeepingOuterSpaces(part.text, (text) => escapeMarkdownText(text, part.limit));
     case 'code':
       return toMarkdownInlineCode(part.text);
+    case 'shortened':
+      return inlineTextToMarkdown(part.inner);
     case 'strong':
       return `**${inlineTextToMarkdown(part.inner)}**`;
     case 'link': {
@@ -130,6 +153,7 @@ const inlinePartToPlain = (part: InlinePart): string => {
   switch (part.kind) {
     case 'ours':
       return part.text;
+    case 'shortened':
     case 'strong':
       return inlineTextToPlain(part.inner);
     case 'text':

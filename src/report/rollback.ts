@@ -12,6 +12,7 @@ import {
   inlineCode,
   inlineText,
   inlineTextToMarkdown,
+  MAX_MESSAGE_LENGTH,
   messageToInlineText,
 } from './inline.ts';
 import { formatPreciseDuration } from './numbers.ts';
@@ -28,23 +29,14 @@ import {
 
 export const ROLLBACK_DOCS_HINT = `See ${ROLLBACK_DOCS_PAGE}.`;
 
-/**
- * The most characters of a rollback's reason to show. The limit is high, because a reason can contain a metric's
- * verdict and, after a halt, also the error that followed.
- */
-const MAX_REASON_LENGTH = 1_200;
-
-/**
- * Explains a failed metric with its numbers. Returns null for any other reason, which the headline already states in
- * full.
- */
+/** Explains a failed metric with its numbers. Returns null for any other reason, which the headline states. */
 export const explainMetricFailure = (rollout: Rollout): InlineText | null => {
   const { reason, phase } = rollout;
   if (reason?.code !== 'metric-failed') return null;
   const metric = findStepMetric(getLatestStepRecord(rollout), reason.metric);
   return metric?.verdict === 'failed' && phase !== 'halted'
     ? inlineText`${inlineCode(metric.name)}: ${messageToInlineText(metric.explanation)}.`
-    : inlineText`${messageToInlineText(reason.text.replace(/\.$/, ''), MAX_REASON_LENGTH)}.`;
+    : inlineText`${messageToInlineText(reason.text.replace(/\.$/, ''), MAX_MESSAGE_LENGTH)}.`;
 };
 
 const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {

@@ -1,9 +1,9 @@
-import { markdownTable } from 'markdown-table';
 import type { MetricSpec } from '../model/metric-spec.ts';
 import type { PlannedStep } from '../model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
-import { formatRatio, formatWeight } from '../util/format.ts';
+import { formatNumber, formatRatio, formatWeight } from '../util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
 import { formatCommandActor } from './audit.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {
@@ -15,6 +15,7 @@ import {
   inlineTextToMarkdown,
   joinInlineText,
 } from './inline.ts';
+import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
 import {
   findMostUrgentWait,
@@ -30,48 +31,60 @@ import {
  */
 const MAX_METRIC_COLUMNS = 4;
 const MAX_NAME_LENGTH = 60;
+const MAX_HEADER_NAME_LENGTH = 30;
 
-/** Renders the table with one row per step. A step that has not started shows only its weight. */
-export const renderStepTable = (rollout: Rollout): string => {
-  const metrics = listMetricColumns(rollout).slice(0, MAX_METRIC_COLUMNS);
-  const header = [
-    '',
-    'Weight',
-    'Observed share',
-    'Duration',
-    ...metrics.map(({ name, kind }) =>
-      inlineTextToMarkdown(
-        inlineText`${truncateWithEllipsis(name, MAX_NAME_LENGTH)} (${COLUMN_UNIT_PREFIXES[kind]}canary · stable)`,
-      ),
-    ),
-    'Verdict',
+/** A step's cells, in the order of the table's columns. */
+type StepRow = readonly InlineText[];
+
+/** Renders a table of the steps that have started, without empty columns. The other steps are named in a line below. */
+export const renderStepTable = (rollout: Rollout, now: Ms): string => {
+  const metrics = listMetricColumns(rollout)
+    .filter((metric) => hasMetricValues(rollout, metric))
+    .slice(0, MAX_METRIC_COLUMNS);
+  const rows = rollout.steps.map((record, index) =>
+    buildStartedStepCells(rollout, record, rollout.plan.steps[index] ?? null, metrics, now),
+  );
+  const headers: readonly Pick<TableColumn<StepRow>, 'title' | 'align'>[] = [
+    { title: '', align: 'center' },
+    { title: 'Weight', align: 'right' },
+    { title: 'Observed', align: 'right' },
+    { title: 'Duration', align: 'right' },
+    ...metrics.map((metric) => ({ title: formatMetricHeader(rollout, metric), align: 'left' as const })),
+    { title: 'Verdict', align: 'left' },
   ];
-  const length = Math.max(rollout.plan.steps.length, rollout.steps.length);
-  const rows = Array.from({ length }, (_, index) => {
-    const record = rollout.steps[index] ?? null;
-    const plannedStep = rollout.plan.steps[index] ?? null;
-    const cells =
-      record === null
-        ? buildUpcomingStepCells(rollout, plannedStep, metrics.length)
-        : buildStartedStepCells(rollout, record, plannedStep, metrics);
-    return cells.map((cell) => withNonBreakingUnits(inlineTextToMarkdown(cell)));
-  });
+  const columns = headers.map(
+    (header, index): TableColumn<StepRow> => ({
+      ...header,
+      isShown: rows.some((row) => row[index] !== EMPTY_INLINE_TEXT),
+      cell: (row) => row[index] ?? EMPTY_INLINE_TEXT,
+    }),
+  );
+
+  const blocks = rows.length === 0 ? [] : [withNonBreakingUnits(renderMarkdownTable(columns, rows))];
+  const notes: InlineText[] = [];
   if (hasFailedAtFullLoad(rollout))
-    rows.push(['❌', '**100%**', '', '', ...metrics.map(() => ''), 'failed at full load']);
-  return markdownTable([header, ...rows], {
-    align: ['c', 'r', 'r', 'r', ...metrics.map(() => 'l'), 'l'],
-    alignDelimiters: false,
-  });
+    notes.push(inlineText`❌ ${boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`)}: failed at full load.`);
+  if (rollout.plan.steps.length > rows.length) notes.push(describeRemainingSteps(rollout));
+  if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable.`);
+  if (notes.length > 0) blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
+  return blocks.join('\n\n');
 };
 
-/**
- * The prefix that a metric's column header gets in the step table. A latency column shows the share of slow requests
- * and not a duration, so its header says "% slow".
- */
-const COLUMN_UNIT_PREFIXES: Readonly<Record<MetricSpec['kind'], string>> = {
-  counted: '',
-  latency: '% slow, ',
-  measured: '',
+const hasMetricValues = ({ steps }: Rollout, column: MetricColumn): boolean =>
+  steps.some(({ metrics }) =>
+    metrics.some(({ name, canary, stable }) => name === column.name && (canary ?? stable) !== null),
+  );
+
+/** A latency column shows the share of slow requests, so its header has the bound. Non-breaking spaces keep it on a line. */
+const formatMetricHeader = ({ plan, metrics }: Rollout, { name }: MetricColumn): string => {
+  const spec = plan.metrics.find((candidate) => candidate.name === name);
+  const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
+  const shortName = truncateWithEllipsis(name, MAX_HEADER_NAME_LENGTH);
+  const header =
+    spec?.kind === 'latency' && bound !== null
+      ? inlineText`${shortName} > ${formatNumber(bound, spec.unit ?? '')}`
+      : inlineText`${shortName}`;
+  return inlineTextToMarkdown(header).replaceAll(' ', '\u00a0');
 };
 
 /** Full load is not a step, so the table would otherwise show only steps that passed. */
@@ -93,17 +106,18 @@ const describeUnanalysedStep = ({ weight, verdict }: StepRecord): string =>
 /** Uses a non-breaking space, so that a number and its time unit stay on one line. */
 const withNonBreakingUnits = (markdown: string): string => markdown.replace(/(?<=\d) (?=m?s\b)/g, '\u00a0');
 
-/** Builds the row of a step that has not started, with its weight and whether it needs approval or was skipped. */
-const buildUpcomingStepCells = (
-  rollout: Rollout,
-  plannedStep: PlannedStep | null,
-  metricCount: number,
-): readonly InlineText[] => {
-  const weightCell = formatStepWeightCell(plannedStep, null);
-  const emptyCells = Array.from({ length: 2 + metricCount }, () => EMPTY_INLINE_TEXT);
-  if (rollout.skipsSteps) return [inlineText`⏭️`, weightCell, ...emptyCells, inlineText`skipped`];
-  const verdict = plannedStep?.approval === true ? inlineText`needs approval` : EMPTY_INLINE_TEXT;
-  return [EMPTY_INLINE_TEXT, weightCell, ...emptyCells, verdict];
+const describeRemainingSteps = ({ plan, steps, phase, skipsSteps }: Rollout): InlineText => {
+  const isAhead = !skipsSteps && ['preparing', 'progressing', 'left'].includes(phase);
+  const weights = plan.steps
+    .slice(steps.length)
+    .map(
+      (step) => inlineText`${formatStepWeightCell(step, null)}${isAhead && step.approval ? ' (needs approval)' : ''}`,
+    );
+  let label = skipsSteps ? 'Skipped' : 'Not reached';
+  if (isAhead) label = 'Next';
+  // Flagger or Argo Rollouts may have gone further while no job followed the release.
+  else if (!skipsSteps && plan.engine !== undefined) label = 'Not seen';
+  return inlineText`${label}: ${joinInlineText(weights, ', ')}.`;
 };
 
 const buildStartedStepCells = (
@@ -111,14 +125,15 @@ const buildStartedStepCells = (
   record: StepRecord,
   plannedStep: PlannedStep | null,
   metrics: readonly MetricColumn[],
-): readonly InlineText[] => {
+  now: Ms,
+): StepRow => {
   const isRunning = record.verdict === 'running';
   const wait = isRunning ? findCurrentWaitKind(rollout) : null;
   return [
     inlineText`${isStepUnanalysed(rollout, record) ? '⚪' : getStepVerdictIcon(record, wait)}`,
     formatStepWeightCell(plannedStep, record),
     record.observedShare === null ? EMPTY_INLINE_TEXT : inlineText`${formatWeight(record.observedShare)}`,
-    formatStepDurationCell(record),
+    formatStepDurationCell(record, rollout.finishedAt ?? now),
     ...metrics.map((spec) => formatMetricValuesCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
     isStepUnanalysed(rollout, record)
       ? inlineText`${describeUnanalysedStep(record)}${formatApproverSuffix(rollout, record, plannedStep)}`
@@ -158,10 +173,13 @@ const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecor
   return record === null || record.verdict === 'passed' ? text : boldText(text);
 };
 
-const formatStepDurationCell = (record: StepRecord): InlineText => {
-  if (record.verifiedAt === null) return EMPTY_INLINE_TEXT;
-  if (record.verdict === 'passed') return inlineText`${formatHoldDuration(record.heldMs)}`;
-  return inlineText`${formatDurationProgress(record.heldMs, record.intervalMs)}`;
+/** The duration includes waits and pauses, unlike the step's `heldMs`, which stops at its interval. */
+const formatStepDurationCell = ({ verifiedAt, endedAt, intervalMs, verdict }: StepRecord, now: Ms): InlineText => {
+  if (verifiedAt === null) return EMPTY_INLINE_TEXT;
+  const durationMs = Math.max(0, (endedAt ?? now) - verifiedAt);
+  if (verdict === 'running' && durationMs < intervalMs)
+    return inlineText`${formatDurationProgress(durationMs, intervalMs)}`;
+  return inlineText`${formatHoldDuration(durationMs)}`;
 };
 
 const formatMetricValuesCell = (metric: StepMetric | null): InlineText => {

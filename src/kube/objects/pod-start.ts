@@ -26,7 +26,7 @@ const TRANSIENT_PULL_ERROR = /toomanyrequests|lookup |dial tcp|no such host|time
  */
 const MIN_CRASH_LOOP_RESTARTS = 4;
 
-const MAX_REASON_LENGTH = 300;
+export const MAX_POD_ERROR_LENGTH = 1_000;
 
 /**
  * Describes an image pull error that a retry cannot fix, or returns null for any other error. Some registries return
@@ -74,5 +74,5 @@ export const findContainerThatCannotStart = (
 export const findPermanentStartFailure = (pods: readonly KubeObject[]): string | null => {
   const container = findContainerThatCannotStart(pods);
   if (container === null) return null;
-  return `container ${container.name}: ${container.reason}`.slice(0, MAX_REASON_LENGTH);
+  return `container ${container.name}: ${container.reason}`.slice(0, MAX_POD_ERROR_LENGTH);
 };

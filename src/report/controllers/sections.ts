@@ -171,7 +171,7 @@ export const buildExternalControllerReportSections = (
       ...renderDryRunResults(rollout),
     ]),
     buildReportSection(null, [
-      hasSteps ? renderStepTable(displayedRollout) : null,
+      hasSteps ? renderStepTable(displayedRollout, now) : null,
       renderControllerChecksTable(rollout.followed?.standing.checks ?? [], controller.title),
       renderControllerCommandsHint(rollout, controller),
     ]),

@@ -1,4 +1,5 @@
-// A chat message consists of the headline, at most two lines of facts, and a link to the report.
+// A chat message consists of the headline, a reason that was too long for it, at most two lines of facts, and a link to
+// the report.
 
 import { getNextStepAfterRollback, getNextStepForReason } from '../../findings/advice-by-reason.ts';
 import type { FirstRelease } from '../../model/outcome.ts';

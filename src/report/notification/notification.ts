@@ -9,7 +9,7 @@ import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import { toSafeLinkUrl } from '../escape.ts';
 import { buildReportHeadline } from '../headline.ts';
-import { type InlineText, inlineText, inlineTextToPlain } from '../inline.ts';
+import { findShortenedMessage, type InlineText, inlineText, inlineTextToPlain } from '../inline.ts';
 import { buildResultOutput, getFinalWeightPercent } from '../result.ts';
 import {
   formatCohortOrMirrorSuffix,
@@ -128,8 +128,13 @@ export const buildReleaseNotification = (subject: ReportSubject, run: RunInfo, n
     lines: readonly InlineText[],
     listEvents: (headline: string) => readonly ReleaseEvent[],
   ): Notification => {
-    const headline = toNotificationLine(buildReportHeadline(subject, now, facts.cluster));
-    const blocks = [{ kind: 'lines', lines: lines.map(toNotificationLine) }] as const;
+    const headlineText = buildReportHeadline(subject, now, facts.cluster);
+    const headline = toNotificationLine(headlineText);
+    const fullReason = findShortenedMessage(headlineText);
+    const isReasonMissing =
+      fullReason !== null && !lines.some((line) => inlineTextToPlain(line).includes(inlineTextToPlain(fullReason)));
+    const allLines = isReasonMissing ? [fullReason, ...lines] : lines;
+    const blocks = [{ kind: 'lines', lines: allLines.map(toNotificationLine) }] as const;
     return { facts, headline, blocks, moments: listEvents(toPlainTextLine(headline)), at: now };
   };
   switch (subject.kind) {

@@ -6,6 +6,7 @@ import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { RolloutEvent } from '../../model/rollout-events.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
+import { shortenMessage } from '../../util/shorten.ts';
 import type { Ms } from '../../util/units.ts';
 import { describeCheckStatusChange } from './describe-checks.ts';
 import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
@@ -265,8 +266,13 @@ const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout
   switch (after.phase) {
     case 'promoted':
       return [createLogEntry(after, event.now, `Promoted after ${durationText}`)];
-    case 'rolled-back':
-      return [createLogEntry(after, event.now, `Rolled back after ${durationText}. ${reason}`, 'error')];
+    case 'rolled-back': {
+      // The whole reason was logged when the rollback began. An OOM kill may have been found only since then.
+      const wasLogged = before.phase === 'rolling-back' && after.reason?.cause !== 'oom-killed';
+      const images = after.plan.target.images.map(({ image }) => image);
+      const text = `Rolled back after ${durationText}. ${wasLogged ? shortenMessage(reason, images) : reason}`;
+      return [createLogEntry(after, event.now, text, 'error')];
+    }
     case 'left':
       return [createLogEntry(after, event.now, describePausedRollout(after, event.now), 'warning')];
     default:

@@ -15,7 +15,7 @@ import {
 import { readVersionStatus } from './observe.ts';
 import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
 import { getPreviewPodReadinessProgress } from './preview/pod.ts';
-import { type Deployment, findDeploymentConditionMessage, toSanitizedLine } from './read/shape.ts';
+import { type Deployment, findDeploymentConditionMessage, toSanitizedPodError } from './read/shape.ts';
 import { hasReleasedVersion } from './read/template.ts';
 import { getAutoscalerOverrideProgress } from './scaling.ts';
 
@@ -37,7 +37,7 @@ const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: 
   const { status } = deployment;
   if (!status.observed) return null;
   const message = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
-  return message === null ? null : toSanitizedLine(versionStatus.problem ?? message);
+  return message === null ? null : toSanitizedPodError(versionStatus.problem ?? message);
 };
 
 /**
@@ -89,7 +89,7 @@ const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: 
     return {
       kind: 'failed',
       code: 'canary-not-ready',
-      reason: `The canary cannot start: ${toSanitizedLine(startFailure)}`,
+      reason: `The canary cannot start: ${toSanitizedPodError(startFailure)}`,
     };
   const deadlineFailure = describeProgressDeadlineFailure(deployment, versionStatus);
   if (deadlineFailure !== null) {

@@ -3,7 +3,7 @@ import { findStatusCondition, formatReasonAndMessage, isReadyConditionTrue } fro
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { listContainerStatuses } from '../../../kube/objects/pods.ts';
 import { asCount, asString } from '../../../util/shape.ts';
-import { toSanitizedLine } from './shape.ts';
+import { toSanitizedPodError } from './shape.ts';
 
 /** Container waiting reasons that are normal while a pod starts. */
 const STARTUP_WAITING_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
@@ -83,11 +83,11 @@ const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null => 
 /**
  * Describes the most serious problem among the pods that are not ready: a waiting reason and message, last exit code,
  * restarts or scheduling failure. Returns null if all pods are ready or terminating. The text is untrusted, and is cut
- * to one line of at most 300 characters.
+ * to one line of at most 1,000 characters.
  */
 export const describeWorstPodProblem = (pods: readonly KubeObject[]): string | null => {
   const worst = findWorstPodProblem(pods);
-  return worst === null ? null : toSanitizedLine(worst.text);
+  return worst === null ? null : toSanitizedPodError(worst.text);
 };
 
 /** True if the pods that are not ready show no problem other than having just started. */

@@ -1,6 +1,8 @@
 // Reads a Deployment into the fields that a rollout needs.
+
 import { asBuiltInKind, type BuiltIn } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
+import { MAX_POD_ERROR_LENGTH } from '../../../kube/objects/pod-start.ts';
 import { listObjectItems } from '../../../kube/objects/pods.ts';
 import { asStringMap, type LabelSelector, parseKubeLabelSelector } from '../../../kube/objects/selecting.ts';
 import { asArray, asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../../util/shape.ts';
@@ -27,9 +29,14 @@ export const omitKeys = (value: UnknownRecord, names: ReadonlySet<string>): Unkn
  * Turns untrusted text into one line of at most 300 characters, without control or format characters. The result is not
  * escaped.
  */
-export const toSanitizedLine = (untrustedText: string): string => {
+export const toSanitizedLine = (untrustedText: string): string => sanitizeLine(untrustedText, 300);
+
+/** A pod's error may be longer, because containerd repeats the image name several times before it gives the cause. */
+export const toSanitizedPodError = (untrustedText: string): string => sanitizeLine(untrustedText, MAX_POD_ERROR_LENGTH);
+
+const sanitizeLine = (untrustedText: string, maxLength: number): string => {
   const characters = [...untrustedText.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim()];
-  return characters.length <= 300 ? characters.join('') : `${characters.slice(0, 299).join('')}…`;
+  return characters.length <= maxLength ? characters.join('') : `${characters.slice(0, maxLength - 1).join('')}…`;
 };
 
 export interface ContainerEntry {
