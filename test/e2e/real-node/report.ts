@@ -1,11 +1,10 @@
-// Captures the report and the Slack message of a quick-start release that is rolled back. pictures.ts renders them.
-import { startMockNotificationTargets } from '../../sandbox/notification-targets.ts';
+// Runs the queries of a rollback report against the real Prometheus.
 import { getValueAtPath } from '../harness/json.ts';
 import { expectReleaseOutcome } from './assertions.ts';
 import { PLATFORM_NAMESPACE } from './cluster.ts';
 import type { CaseNamespace } from './scene.ts';
 
-export const REPORT_TAG = 'fail50';
+const REPORT_TAG = 'fail50';
 
 /** Returns the maximum of a PromQL query over a time range, or NaN if it has no data. */
 const queryMaxValue = async (scene: CaseNamespace, query: string, from: number, to: number): Promise<number> => {
@@ -18,23 +17,16 @@ const queryMaxValue = async (scene: CaseNamespace, query: string, from: number, 
 };
 
 export const runRollbackReportCase = async (scene: CaseNamespace): Promise<void> => {
-  const receivers = await startMockNotificationTargets();
-  try {
-    const slack = Object.entries(receivers.inputs).filter(([name]) => /^slack-(token|channel|url)$/.test(name));
-    const release = await scene.release(REPORT_TAG, Object.fromEntries(slack));
-    expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
-    scene.keep('slack.json', JSON.stringify([...receivers.slack.values()]));
-    const { summary, startedAt } = release.run;
-    const queries = [...summary.matchAll(/^```promql\n([\s\S]*?)\n```$/gm)].map(([, query = '']) => query);
-    const values = await Promise.all(queries.map((query) => queryMaxValue(scene, query, startedAt, Date.now())));
-    const [canary = 0, stable = 1] = values;
-    scene.claim('Prometheus has data for each query of the report', values.every(Number.isFinite), values.join(', '));
-    scene.claim(
-      "the report's queries show failures only on the canary",
-      canary > 0.2 && stable === 0,
-      `${canary}, ${stable}`,
-    );
-  } finally {
-    await receivers.stop();
-  }
+  const release = await scene.release(REPORT_TAG);
+  expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
+  const { summary, startedAt } = release.run;
+  const queries = [...summary.matchAll(/^```promql\n([\s\S]*?)\n```$/gm)].map(([, query = '']) => query);
+  const values = await Promise.all(queries.map((query) => queryMaxValue(scene, query, startedAt, Date.now())));
+  const [canary = 0, stable = 1] = values;
+  scene.claim('Prometheus has data for each query of the report', values.every(Number.isFinite), values.join(', '));
+  scene.claim(
+    "the report's queries show failures only on the canary",
+    canary > 0.2 && stable === 0,
+    `${canary}, ${stable}`,
+  );
 };

@@ -36,8 +36,16 @@ interface Panel {
 export interface EvaluatedDashboard {
   readonly title: string;
   readonly range: TimeRange;
+  readonly stepMs: number;
   readonly panels: readonly Panel[];
   readonly annotations: readonly DashboardAnnotation[];
+}
+
+export interface RangeQuerier {
+  readonly stepMs: number;
+  /** The value of Grafana's `$__rate_interval`. */
+  readonly rateInterval: string;
+  query(query: string, range: TimeRange): Promise<Points>;
 }
 
 const queryRange = async (query: string, [from, to]: TimeRange): Promise<Points> => {
@@ -53,44 +61,47 @@ export const evaluateDashboard = async (
   name: string,
   range: TimeRange,
   allAnnotations: readonly DashboardAnnotation[],
+  querier: RangeQuerier = { stepMs: 1_000, rateInterval: '4s', query: queryRange },
 ): Promise<EvaluatedDashboard> => {
   const file = JSON.parse(readFileSync(join(FOLDER, name), 'utf8')) as DashboardFile;
   const fillVariables = (text: string): string =>
     file.templating.list.reduce(
       (rest, variable) => rest.replaceAll(`\${${variable.name}}`, variable.query),
-      text.replaceAll('$__rate_interval', '4s'),
+      text.replaceAll('$__rate_interval', querier.rateInterval),
     );
   const panels = file.panels.map(async ({ title, fieldConfig, targets }) => {
     const lines = targets.map(async (target) => ({
       name: target.legendFormat,
-      points: await queryRange(fillVariables(target.expr), range),
+      points: await querier.query(fillVariables(target.expr), range),
     }));
     return { title, unit: fieldConfig.defaults.unit, lines: await Promise.all(lines) };
   });
   const requiredTags = file.annotations.list[0].target.tags.map(fillVariables);
   const annotations = allAnnotations.filter(({ tags }) => requiredTags.every((tag) => tags.includes(tag)));
-  return { title: file.title, range, panels: await Promise.all(panels), annotations };
+  return { title: file.title, range, stepMs: querier.stepMs, panels: await Promise.all(panels), annotations };
 };
 
-const [LEFT, WIDTH, TOP, HEIGHT] = [52, 350, 30, 110];
+const [LEFT, WIDTH, TOP, HEIGHT] = [52, 338, 30, 110];
 const COLOURS: Readonly<Record<string, string>> = { stable: '#3274d9', canary: '#f2790c' };
 const UNITS: Readonly<Record<string, readonly [number, string]>> = {
-  percentunit: [100, ' %'],
+  percentunit: [100, '%'],
   s: [1000, ' ms'],
   reqps: [1, '/s'],
 };
 
 const renderPanelSvg = (
   { title, unit, lines }: Panel,
-  { range: [from, to], annotations }: EvaluatedDashboard,
+  { range: [from, to], stepMs, annotations }: EvaluatedDashboard,
 ): string => {
-  const maxValue = Math.max(1e-3, ...lines.flatMap(({ points }) => points.map(([, value]) => value)));
+  const peak = Math.max(1e-3, ...lines.flatMap(({ points }) => points.map(([, value]) => value)));
+  const tick = 2 * 10 ** Math.floor(Math.log10(peak / 2));
+  const maxValue = tick * Math.ceil(peak / tick);
   const x = (ms: number): number => LEFT + ((ms - from) / (to - from)) * WIDTH;
   const y = (value: number): number => TOP + HEIGHT * (1 - value / maxValue);
   const [factor, suffix] = UNITS[unit] ?? [1, ''];
   const grid = [0, maxValue / 2, maxValue].map(
     (value) => `<path d="M${LEFT} ${y(value)}h${WIDTH}" stroke="#ddd"/>
-      <text x="${LEFT - 5}" y="${y(value) + 4}" text-anchor="end">${Math.round(value * factor)}${suffix}</text>`,
+      <text x="${LEFT - 5}" y="${y(value) + 4}" text-anchor="end">${Number((value * factor).toPrecision(3))}${suffix}</text>`,
   );
   const times = [0.1, 0.5, 0.9]
     .map((part) => from + part * (to - from))
@@ -105,15 +116,15 @@ const renderPanelSvg = (
   );
   const paths = lines.map(({ name, points }, lineIndex) => {
     const path = points.map(
-      ([ms, value], index) => `${ms - (points[index - 1]?.[0] ?? 0) > 1500 ? 'M' : 'L'}${x(ms)} ${y(value)}`,
+      ([ms, value], index) => `${ms - (points[index - 1]?.[0] ?? 0) > 1.5 * stepMs ? 'M' : 'L'}${x(ms)} ${y(value)}`,
     );
     return `<path d="${path.join('')}" fill="none" stroke="${COLOURS[name]}" stroke-width="1.6"/>
-      <text x="${320 + lineIndex * 45}" y="17" fill="${COLOURS[name]}">${name}</text>`;
+      <text x="${305 + lineIndex * 45}" y="17" fill="${COLOURS[name]}">${name}</text>`;
   });
-  return `<svg width="412" height="164" font-size="11" style="border:1px solid #ddd;margin:3px">
+  return `<svg width="400" height="164" font-size="11" style="border:1px solid #ddd;margin:3px">
     <text x="8" y="17" font-size="13" font-weight="bold">${escapeForHtml(title)}</text>${[...grid, ...times, ...annotationShapes, ...paths].join('')}</svg>`;
 };
 
 export const renderDashboardHtml = (dashboard: EvaluatedDashboard): string =>
-  `<body style="font:14px sans-serif;margin:10px"><p style="margin:3px"><b>${escapeForHtml(dashboard.title)}</b>
+  `<meta charset="utf-8"><body style="font:14px sans-serif;margin:10px"><p style="margin:3px"><b>${escapeForHtml(dashboard.title)}</b>
   · the file's queries and annotations, drawn without Grafana</p>${dashboard.panels.map((panel) => renderPanelSvg(panel, dashboard)).join('')}`;

@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startMockGitHub } from '../../sandbox/github/index.ts';
 import {
@@ -21,7 +20,7 @@ import {
   type EvaluatedDashboard,
   evaluateDashboard,
 } from '../receivers/dashboard.ts';
-import { SCREENSHOT_FOLDER, saveDocsScreenshots } from '../receivers/pictures.ts';
+import { SCREENSHOT_FOLDER, saveTraceScreenshot } from '../receivers/pictures.ts';
 import {
   fetchCollectorMetricLines,
   fetchJaegerSpans,
@@ -203,13 +202,7 @@ const runNotificationsCase = async (context: SuiteContext): Promise<void> => {
   );
   for (const name of ['http.json', 'traefik.json']) expectDashboardData(context, await loadDashboard(name), goodRun);
   expectRunStatus(context, await job({ command: 'status', page: 'site' }, BAD_WORKFLOW), 'accepted', 'listed', 0);
-  const site = join(context.stack.folders.run, 'site/index.html');
-  if (SCREENSHOT_FOLDER !== null)
-    await saveDocsScreenshots(SCREENSHOT_FOLDER, {
-      dashboard: await loadDashboard('http.json'),
-      trace: GOOD_WORKFLOW.trace,
-      site,
-    });
+  if (SCREENSHOT_FOLDER !== null) await saveTraceScreenshot(SCREENSHOT_FOLDER, GOOD_WORKFLOW.trace);
   await stop();
 };
 

@@ -159,6 +159,7 @@ const toPullResponseBody = ({ contract, state }: RouteRequest, template: string,
     // The OpenAPI example lacks a field of its teams, so the list is left empty.
     requested_teams: [],
     number: pull.number,
+    ...(pull.title !== undefined && { title: pull.title }),
     state: pull.state ?? 'open',
     merged_at: pull.state === 'closed' ? '2026-11-20T10:00:00Z' : null,
     ...(template === PULL_PATH && { merged: pull.state === 'closed' }),

@@ -31,6 +31,7 @@ export interface StoredCommitStatus {
 export interface PullRequest {
   readonly number: number;
   readonly headSha: string;
+  readonly title?: string;
   readonly state?: 'open' | 'closed';
   readonly base?: string;
   /** The pull request's commits other than its head. */
