@@ -1,5 +1,7 @@
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ActionInputs, BUNDLE } from '../e2e/harness/action.ts';
+import { type KubeObject, type PodTemplate, viewSpec } from '../sandbox/cluster/objects.ts';
 import { buildPushEvent } from '../sandbox/github/events.ts';
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
@@ -21,6 +23,17 @@ const startNamedSandbox = async (name: string): Promise<Cluster> => {
   sandbox.cluster.apply(APPS.flatMap((app) => buildShopObjects({ ...app, image: buildImageRef(app.name, '1.4.1') })));
   for (const app of APPS) await sandbox.ready(app.namespace, app.name);
   return { ...sandbox, name };
+};
+
+/** Makes a version fail through an annotation, because a tag such as `bad` would appear in the manual's picture. */
+const writeFailingManifest = (workspace: string, app: (typeof APPS)[number]): string => {
+  const objects = buildShopObjects({ ...app, image: buildImageRef(app.name, '1.5.0') }) as KubeObject[];
+  for (const deployment of objects.filter(({ kind }) => kind === 'Deployment')) {
+    const { template } = viewSpec<{ template: PodTemplate }>(deployment);
+    Object.assign(template, { metadata: { ...template.metadata, annotations: { 'farm/error-rate': '0.5' } } });
+    writeFileSync(join(workspace, 'failing.json'), JSON.stringify(deployment));
+  }
+  return 'failing.json';
 };
 
 /**
@@ -65,7 +78,8 @@ export const writeExampleStatusPage = async (workspace: string): Promise<string>
     eu.traffic.start({ rps: 100, target: 'httproute/cart' });
     await eu.measured();
     const badInputs = {
-      image: buildImageRef('cart', '1.5.0-bad'),
+      image: buildImageRef('cart', '1.5.0'),
+      manifest: writeFailingManifest(workspace, cart),
       interval: '30s',
       prometheus: eu.prometheus.url,
       metrics: ERRORS_METRIC,
