@@ -127,13 +127,14 @@ const buildStartedStepCells = (
   metrics: readonly MetricColumn[],
   now: Ms,
 ): StepRow => {
+  const duration = formatStepDuration(record, rollout.finishedAt ?? now);
   const isRunning = record.verdict === 'running';
   const wait = isRunning ? findCurrentWaitKind(rollout) : null;
   return [
     inlineText`${isStepUnanalysed(rollout, record) ? '⚪' : getStepVerdictIcon(record, wait)}`,
     formatStepWeightCell(plannedStep, record),
     record.observedShare === null ? EMPTY_INLINE_TEXT : inlineText`${formatWeight(record.observedShare)}`,
-    formatStepDurationCell(record, rollout.finishedAt ?? now),
+    duration === null ? EMPTY_INLINE_TEXT : inlineText`${duration}`,
     ...metrics.map((spec) => formatMetricValuesCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
     isStepUnanalysed(rollout, record)
       ? inlineText`${describeUnanalysedStep(record)}${formatApproverSuffix(rollout, record, plannedStep)}`
@@ -174,12 +175,15 @@ const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecor
 };
 
 /** The duration includes waits and pauses, unlike the step's `heldMs`, which stops at its interval. */
-const formatStepDurationCell = ({ verifiedAt, endedAt, intervalMs, verdict }: StepRecord, now: Ms): InlineText => {
-  if (verifiedAt === null) return EMPTY_INLINE_TEXT;
+export const formatStepDuration = (
+  { verifiedAt, endedAt, intervalMs, verdict }: StepRecord,
+  now: Ms,
+): string | null => {
+  if (verifiedAt === null) return null;
   const durationMs = Math.max(0, (endedAt ?? now) - verifiedAt);
-  if (verdict === 'running' && durationMs < intervalMs)
-    return inlineText`${formatDurationProgress(durationMs, intervalMs)}`;
-  return inlineText`${formatHoldDuration(durationMs)}`;
+  return verdict === 'running' && durationMs < intervalMs
+    ? formatDurationProgress(durationMs, intervalMs)
+    : formatHoldDuration(durationMs);
 };
 
 const formatMetricValuesCell = (metric: StepMetric | null): InlineText => {

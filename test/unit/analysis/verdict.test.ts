@@ -60,6 +60,11 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   ['no failures at all', buildSinglePollMetric([0, 1_500], [0, 28_500])],
   ['no failures of the canary', buildSinglePollMetric([0, 1_500], [30, 28_500])],
   ['no failures, in clumps', buildSinglePollMetric([0, 1_500], [30, 28_500], { calibration: { phi: 3 } })],
+  [
+    'no failures, in bursts too large for a bound',
+    buildSinglePollMetric([0, 40], [0, 760], { calibration: { phi: 55 } }),
+  ],
+  ['as bad as stable, with few requests', buildSinglePollMetric([5, 22], [92, 418], { calibration: { phi: 2 } })],
   ['one failure of many', buildSinglePollMetric([1, 400], [0, 7_600])],
   ['as good as stable', buildSinglePollMetric([10, 9_900], [20, 20_100])],
   ['as good as stable, surely', buildSinglePollMetric([100, 99_000], [200, 201_000])],
