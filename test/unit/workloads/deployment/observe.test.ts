@@ -343,13 +343,13 @@ describe("the reason why a version's pods are not ready", () => {
     );
   });
 
-  test('limits a pod problem to one unescaped line of 300 characters without control characters', () => {
-    const message = `<img>\n::error::${'\u001b[31m'}\u202e ${'x'.repeat(400)}`;
+  test('limits a pod problem to one unescaped line of 1,000 characters without control characters', () => {
+    const message = `<img>\n::error::${'\u001b[31m'}\u202e ${'x'.repeat(1_100)}`;
     const problem = getProblemForContainer({ state: { waiting: { reason: 'Bad', message } } }) ?? '';
 
     expect(problem).toContain('Bad: <img> ::error::');
     expect(problem).not.toMatch(/[\p{Cc}\p{Cf}]/u);
-    expect([...problem]).toHaveLength(300);
+    expect([...problem]).toHaveLength(1_000);
   });
 
   test('reports no pod problem if only the number of ready pods is known', () => {
