@@ -32,7 +32,7 @@ export interface DiscoveredRelease {
   readonly target: { readonly namespace: string; readonly deployment: string };
   readonly setup: ReleaseSetup;
   readonly shared: CommentedInputs;
-  /** The inputs that differ between the Deployments. Empty if there is only one. */
+  /** The inputs that differ between the Deployments. Empty if none differ. */
   readonly services: ReadonlyMap<string, CommentedInputs>;
   /** All inputs of each Deployment, in a form that can be validated here. */
   readonly members: readonly InitInputValues[];
@@ -185,7 +185,7 @@ const splitSharedInputs = (members: readonly CommentedInputs[]): Pick<Discovered
     services.set(deployment, { values: filterInputs(values, (name) => !(name in shared)), comments });
   return {
     shared: { values: { ...shared, deployment: [...services.keys()].join(', ') }, comments: first.comments },
-    services: members.length > 1 ? services : new Map(),
+    services: [...services.values()].some(({ values }) => Object.keys(values).length > 0) ? services : new Map(),
   };
 };
 

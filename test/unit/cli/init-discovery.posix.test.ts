@@ -156,6 +156,28 @@ describe('init for a Helm release', () => {
 });
 
 describe('init for manifests', () => {
+  test(
+    'a list of Deployments is kept as given, and needs no `services` if their settings agree',
+    inEmptyCluster(async (shop) => {
+      const objects = ['web', 'api', 'admin'].flatMap((name) => [
+        buildDeploymentManifest(name, '1'),
+        buildServiceManifest(name),
+      ]);
+      shop.cluster.apply(objects);
+      const { init, rbac, read } = openInitRepository(shop, { 'app.yaml': formatManifests(objects) });
+
+      await init({ deployment: 'web,api', apply: 'app.yaml', weights: '50' });
+
+      expect(parse(read('canary.yml'))).toEqual({
+        deployment: 'web, api',
+        route: 'replicas',
+        weights: 50,
+        apply: 'app.yaml',
+      });
+      expect(await rbac()).toMatchObject({ code: 0 });
+    }),
+  );
+
   const buildApp = (tag: string, replicas: number) => buildRoutedService('web', tag, { spec: { replicas } });
 
   test(
