@@ -65,7 +65,7 @@ export const RBAC_SUBCOMMAND: Subcommand = {
     new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.'),
   ],
   examples: [
-    ['Update the permissions after a change to .github/canary.yml', '| kubectl apply -f -'],
+    ['Update the permissions after a change to .github/canary.yml', '-n shop | kubectl apply -f -'],
     ['Without a cluster', 'checkout -n shop --route httproute/checkout --offline'],
   ],
   run: async (cli) => (await import('./rbac.ts')).printRbac(cli),
