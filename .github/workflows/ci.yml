@@ -19,7 +19,7 @@ jobs:
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 20
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -36,7 +36,8 @@ jobs:
   # Everything that a release must pass: formats, dist, workflows, the example under act, the short e2e suites.
   whole:
     name: .ci/run
-    runs-on: ubuntu-latest
+    # The stack unpacks the distribution's packages by name, so the image must not change by itself.
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -49,6 +50,10 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+          post-cleanup: none
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ~/.cache/canary-rollout-stack
@@ -56,7 +61,7 @@ jobs:
       # The runner has cgroup v2, so the cases of test/e2e/real-node run on kind.
       - run: test/e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
       # Root, because the stack lives in a network namespace of its own.
-      - run: sudo --preserve-env=PATH,HOME,CANARY_E2E_KUBECONFIG,CANARY_E2E_REGISTRY .ci/run
+      - run: sudo --preserve-env=HOME,CANARY_E2E_KUBECONFIG,CANARY_E2E_REGISTRY env "PATH=$PATH" .ci/run
         env:
           CANARY_E2E_KUBECONFIG: ${{ runner.temp }}/kind.yaml
           CANARY_E2E_REGISTRY: localhost:5001

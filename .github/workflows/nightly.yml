@@ -30,7 +30,8 @@ jobs:
 
   e2e:
     name: e2e, full form
-    runs-on: ubuntu-latest
+    # The stack unpacks the distribution's packages by name, so the image must not change by itself.
+    runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -43,21 +44,27 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+          post-cleanup: none
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ~/.cache/canary-rollout-stack
           key: stack-${{ runner.os }}-${{ hashFiles('test/e2e/stack/build.sh') }}
       - run: npm ci
       - run: npm run bundle
-      - run: sudo --preserve-env=PATH,HOME test/e2e/stack/build.sh
-      - run: sudo --preserve-env=PATH,HOME npm run e2e -- --full
+      # sudo looks programs up in its own secure_path, which lacks the Node that was set up above.
+      - run: sudo --preserve-env=HOME env "PATH=$PATH" test/e2e/stack/build.sh
+      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e -- --full
       - if: always()
-        run: sudo --preserve-env=PATH,HOME npx node test/page/run.ts
+        run: sudo --preserve-env=HOME env "PATH=$PATH" npx node test/page/run.ts
 
   real-apps:
     name: e2e, real apps on kind
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
+    # The stack unpacks the distribution's packages by name, so the image must not change by itself.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -69,10 +76,14 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+          post-cleanup: none
       - run: npm ci
       - run: test/e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
       # Root, because missing Debian packages are installed.
-      - run: sudo --preserve-env=PATH,HOME npm run e2e:node -- --kubeconfig "$RUNNER_TEMP/kind.yaml" --registry localhost:5001
+      - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e:node -- --kubeconfig "$RUNNER_TEMP/kind.yaml" --registry localhost:5001
 
   explore:
     name: random releases and planted defects

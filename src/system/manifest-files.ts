@@ -1,6 +1,6 @@
 // Finds and reads the manifest files of a release on this machine.
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { detectTextEncoding } from '../kube/kubeconfig/text.ts';
 import { MAX_MANIFEST_BYTES, MAX_MANIFEST_MIB, measureSizeWithAliasesExpanded } from '../kube/manifests/read.ts';
 import type { ManifestFiles } from '../ports/application.ts';
@@ -55,7 +55,7 @@ const readManifestFiles = (workspace: string, paths: readonly string[]): Manifes
   const files: { readonly path: string; readonly text: string }[] = [];
   let remainingBytes = MAX_MANIFEST_BYTES;
   for (const fullPath of paths) {
-    const path = relative(workspace, fullPath);
+    const path = relative(workspace, fullPath).replaceAll(sep, '/');
     const text = decodeManifest(readFileSync(fullPath));
     if (text === null) return rejectManifestPath(`has a file that is not UTF-8: ${path}`);
     // The sizes of all files, with YAML aliases expanded, are added up. The manifest parser limits only each single

@@ -67,7 +67,8 @@ describe("the sandbox's GitHub runner", () => {
     expect(annotations.map(({ message }) => message)).toEqual(['first\nsecond', 'again']);
   });
 
-  test('cancels a step with SIGINT, and still runs the post step', async () => {
+  // Windows kills a process on any signal, so the step could not handle it.
+  test.runIf(process.platform !== 'win32')('cancels a step with SIGINT, and still runs the post step', async () => {
     const cancel = new AbortController();
     const result = await runStubAction('wait', {
       cancel: cancel.signal,

@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { delimiter, dirname, join, sep } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../../../../src/kube/kubeconfig/load.ts';
 
@@ -178,7 +178,7 @@ describe('merging the files of $KUBECONFIG', () => {
   test('resolves a plugin command with a slash relative to the kubeconfig file that defines it', () => {
     const files = {
       'y/b': buildFullKubeconfig('b'),
-      'x/a': KUBECONFIG_HEADER + buildUsersYaml('u', '{ exec: { command: ./bin/login } }'),
+      'x/a': KUBECONFIG_HEADER + buildUsersYaml('u', `{ exec: { command: .${sep}bin${sep}login } }`),
     };
     const folder = createFolderWithFiles({
       ...files,
