@@ -140,6 +140,16 @@ describe("this repository's workflows", () => {
   });
 });
 
+test('the release workflow can publish this version under the tag that the docs use', () => {
+  const { version }: { version: string } = JSON.parse(readRepositoryFile('package.json'));
+  const refs = allUses
+    .filter(({ uses }) => uses !== './' && isCanaryRolloutAction(uses))
+    .map(({ uses }) => uses.split('@')[1]);
+
+  expect([...new Set(refs)]).toEqual([`v${version.split('.')[0]}`]);
+  expect(readRepositoryFile('CHANGELOG.md')).toContain(`\n## ${version} `);
+});
+
 describe('example workflows', () => {
   test('example steps use only inputs that action.yml defines', () => {
     const known = Object.keys(asYamlMap(action['inputs']));
