@@ -10,6 +10,8 @@ set -euo pipefail
 
 # These versions come from conda-forge. Debian's Prometheus has no Kubernetes service discovery.
 PROMETHEUS=2.34.0 COREDNS=1.8.4 HELM3=3.19.0 HELM4=4.2.0
+# This is podinfo 6.9.2. Its tags lack the "v" that Go requires.
+PODINFO=v1.8.1-0.20250910200901-e86405a8674e
 # These Debian packages are not pinned, because mirrors keep only the current version. They are unpacked, not installed,
 # so that no service starts.
 RUNTIME=(containerd runc containernetworking-plugins docker-registry iptables libip4tc2 libip6tc2 libxtables12 libnftnl11
@@ -141,6 +143,18 @@ step_spring() {
   layer spring
 }
 
+step_podinfo() { # Also packages podinfo's chart, which needs the step `helm`.
+  local module=github.com/stefanprodan/podinfo source
+  source=$(go mod download -json "$module@$PODINFO" | jq -r .Dir)
+  CGO_ENABLED=0 GOBIN=$PWD/app go install -trimpath -ldflags='-s -w' "$module"/cmd/{podinfo,podcli}@"$PODINFO"
+  mkdir -p usr/local/bin
+  mv app/podcli usr/local/bin/
+  cp -r --no-preserve=mode "$source/ui" app/ui
+  layer podinfo
+  "$CACHE/helm3/helm" package "$source/charts/podinfo"
+  mv podinfo-*.tgz "$CACHE/podinfo-chart.tgz"
+}
+
 stamp_of() {
   {
     declare -f "step_$1" layer program
@@ -148,6 +162,7 @@ stamp_of() {
       runtime) echo "$COREDNS ${RUNTIME[*]}" ;;
       helm) echo "$HELM3 $HELM4" ;;
       prometheus) echo "$PROMETHEUS" ;;
+      podinfo) echo "$PODINFO" ;;
       nodejs) node --version ;;
       kubectl) cat "$BIN/.stamps/kubernetes" ;;
       traefik) cat "$BIN/.stamps/traefik" ;;
@@ -156,7 +171,7 @@ stamp_of() {
   } | sha256sum | cut -d' ' -f1
 }
 
-(($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express fastapi spring
+(($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express fastapi spring podinfo
 "$HERE/../stack/build.sh" kubernetes gatewayapi traefik traefikcrds
 [[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
 mkdir -p "$CACHE"/{bin,layers,stamps}

@@ -17,6 +17,7 @@ import { HANDOVER_CASES } from './handover.ts';
 import { HELM_EXAMPLE_CASE } from './helm-example.ts';
 import { LOAD_CASES } from './load.ts';
 import { LOGS_CASES } from './logs.ts';
+import { PODINFO_CASE } from './podinfo.ts';
 import { POD_CASES } from './pods.ts';
 import { runRollbackReportCase } from './report.ts';
 import type { CaseNamespace, RealNodeSetup } from './scene.ts';
@@ -243,6 +244,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: runMissingWatchdogRoleCase },
   { name: 'no-probe', title: 'no readiness probe', app: 'fastapi', hasProbe: false, play: runNoReadinessProbeCase },
   ...STICKY_CASES,
+  PODINFO_CASE,
 ];
 
 export const selectCasesByName = (names: readonly string[]): readonly RealNodeCase[] => {

@@ -139,7 +139,6 @@ const runTerminalReleaseCase = (scene: CaseNamespace): Promise<void> =>
     await waitForOutput(/Start the rollout\?/);
     shell.type('y');
     await waitForOutput(THIRD_STEP_VIEW);
-    scene.keep('live-view.ansi', shell.raw());
     shell.type(CTRL_C);
     const code = await exitCode;
     scene.claim('Ctrl-C at 20% aborts', code === 130 && shell.text().includes('aborted at 20%'), `exit code ${code}`);

@@ -7,6 +7,8 @@ import { BIN } from '../stack/settings.ts';
 const OCI = 'application/vnd.oci.image';
 
 interface ImageRecipe {
+  /** The path in the registry. The default is the recipe's name. */
+  readonly path?: string;
   /** The layers on top of `base`, named after the steps of build.sh. */
   readonly layers: readonly string[];
   readonly command: readonly string[];
@@ -52,6 +54,12 @@ const IMAGES = {
     tags: ['v1', 'v2', 'hang', 'fail-pay', 'job-errors'],
   },
   spring: { layers: ['spring'], command: ['/opt/java/bin/java', '-jar', 'app.jar'], tags: ['v1', 'v2'] },
+  podinfo: {
+    path: 'stefanprodan/podinfo',
+    layers: ['podinfo'],
+    command: ['./podinfo'],
+    tags: ['6.9.0', '6.9.1', '6.9.2'],
+  },
 } as const satisfies Readonly<Record<string, ImageRecipe>>;
 
 export type ImageName = keyof typeof IMAGES;
@@ -116,7 +124,13 @@ const pushTag = async (
   return computeDigest(body);
 };
 
+const getImagePath = (name: ImageName): string => {
+  const { path = name }: ImageRecipe = IMAGES[name];
+  return path;
+};
+
 export interface PushedImages {
+  readonly registry: string;
   byTag(name: ImageName, tag: string): string;
   /** Returns a reference by digest, for an image whose only tag is `1`. */
   byDigest(name: ImageName): string;
@@ -125,7 +139,7 @@ export interface PushedImages {
 export const pushImages = async (registry: string, names: readonly ImageName[]): Promise<PushedImages> => {
   const digests = new Map<string, string>();
   for (const name of names) {
-    const repository = new URL(`http://${registry}/v2/${name}/`);
+    const repository = new URL(`http://${registry}/v2/${getImagePath(name)}/`);
     const layers: Descriptor[] = [];
     for (const layer of listImageLayers([name])) {
       const tar = fs.readFileSync(join(BIN, 'real-node/layers', `${layer}.tar`));
@@ -134,7 +148,8 @@ export const pushImages = async (registry: string, names: readonly ImageName[]):
     for (const tag of IMAGES[name].tags) digests.set(name, await pushTag(repository, IMAGES[name], layers, tag));
   }
   return {
-    byTag: (name, tag) => `${registry}/${name}:${tag}`,
-    byDigest: (name) => `${registry}/${name}@${digests.get(name)}`,
+    registry,
+    byTag: (name, tag) => `${registry}/${getImagePath(name)}:${tag}`,
+    byDigest: (name) => `${registry}/${getImagePath(name)}@${digests.get(name)}`,
   };
 };

@@ -78,6 +78,8 @@ disabled_plugins = ["io.containerd.internal.v1.opt"]
   restrict_oom_score_adj = true # An OOM score below containerd's own would need CAP_SYS_RESOURCE.
   disable_apparmor = true
   cni = { bin_dir = "$CACHE/debian/usr/lib/cni", conf_dir = "$STATE/cni" }
+  # The node has no internet, so its own registry serves podinfo under the public image name.
+  registry = { mirrors = { "ghcr.io" = { endpoint = ["http://$REGISTRY"] } } }
 END
 start containerd containerd --config containerd.toml
 

@@ -1,6 +1,6 @@
 // Tests the shipped bundle against a real kubelet and real apps. Client pods count the failed requests.
 //
-//    npm run e2e:node [-- CASE... --short --build-only --list --logs FOLDER --kubeconfig FILE --registry HOST:PORT]
+//    npm run e2e:node [-- CASE... --short --serve --build-only --list --logs FOLDER --kubeconfig FILE --registry HOST:PORT]
 
 import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { pinBundleCopy } from '../harness/bundle.ts';
 import { REAL_NODE_CASES, type RealNodeCase, selectCasesByName } from './cases.ts';
-import { listImageLayers, PLATFORM_IMAGES } from './images.ts';
+import { type ImageName, listImageLayers, PLATFORM_IMAGES } from './images.ts';
 
 /** The local node's registry. It must match env.sh. */
 const LOCAL_REGISTRY = 'localhost:5000';
@@ -18,6 +18,8 @@ interface Options {
   readonly cases: readonly RealNodeCase[];
   /** True if only the node's binaries and the cases' image layers are built, and no case runs. */
   readonly isBuildOnly: boolean;
+  /** True if the node is kept running for a person to use, and no case runs. */
+  readonly isServing: boolean;
   readonly logs: string;
   /** An existing cluster to use. If null, the local node is started. */
   readonly cluster: { readonly kubeconfig: string; readonly registry: string } | null;
@@ -27,7 +29,15 @@ const resolveSiblingFile = (file: string): string => join(import.meta.dirname, f
 
 const parseCommandLine = (): Options => {
   const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
-  const options = { short: flag, 'build-only': flag, list: flag, logs: text, kubeconfig: text, registry: text };
+  const options = {
+    short: flag,
+    serve: flag,
+    'build-only': flag,
+    list: flag,
+    logs: text,
+    kubeconfig: text,
+    registry: text,
+  };
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.list) {
     for (const { name, app, title } of REAL_NODE_CASES) console.log(`${name.padEnd(16)} ${app.padEnd(8)} ${title}`);
@@ -36,7 +46,10 @@ const parseCommandLine = (): Options => {
   const { kubeconfig = process.env['CANARY_E2E_KUBECONFIG'], registry = process.env['CANARY_E2E_REGISTRY'] } = values;
   if ((kubeconfig === undefined) !== (registry === undefined))
     throw new Error("--kubeconfig and --registry go together: the cluster pulls the suite's images from that registry");
+  if (values.serve && (kubeconfig !== undefined || positionals.length > 0))
+    throw new Error('--serve starts the local node, and takes neither a cluster nor cases');
   return {
+    isServing: values.serve === true,
     cases:
       positionals.length > 0
         ? selectCasesByName(positionals)
@@ -47,15 +60,16 @@ const parseCommandLine = (): Options => {
   };
 };
 
-const buildAndRunCases = ({ cases, isBuildOnly, logs, cluster }: Options): void => {
+const buildAndRunCases = ({ cases, isBuildOnly, isServing, logs, cluster }: Options): void => {
   if (!isBuildOnly) pinBundleCopy();
-  const layers = listImageLayers([...PLATFORM_IMAGES, ...cases.map(({ app }) => app)]);
+  const apps: readonly ImageName[] = isServing ? ['podinfo'] : cases.map(({ app }) => app);
+  const layers = listImageLayers([...PLATFORM_IMAGES, ...apps]);
   execFileSync(resolveSiblingFile('build.sh'), [...(cluster === null ? ['runtime'] : []), 'helm', ...layers], {
     stdio: 'inherit',
   });
   if (isBuildOnly) return;
   const playArgs = [
-    resolveSiblingFile('play.ts'),
+    resolveSiblingFile(isServing ? 'serve.ts' : 'play.ts'),
     cluster?.registry ?? LOCAL_REGISTRY,
     logs,
     ...cases.map(({ name }) => name),

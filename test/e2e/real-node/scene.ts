@@ -13,6 +13,7 @@ import type { PushedImages } from './images.ts';
 const APPS = {
   express: { metricsPath: '/metrics', probePath: '/healthz' },
   fastapi: { metricsPath: '/metrics', probePath: '/healthz' },
+  podinfo: { metricsPath: '/metrics', probePath: '/readyz' },
   spring: { metricsPath: '/actuator/prometheus', probePath: '/actuator/health' },
 } as const;
 
@@ -89,7 +90,7 @@ const QUICK_START_INPUTS: ActionInputs = {
 
 export const getCaseNamespaceName = (name: string): string => `${PLATFORM_NAMESPACE}-${name}`;
 
-/** Follows step 1 of the README's quick start: applies docs/account.yaml, and returns a kubeconfig with its token. */
+/** Applies docs/account.yaml, and returns a kubeconfig with its token. */
 const createQuickStartAccount = async (namespace: string): Promise<string> => {
   const account = fs
     .readFileSync(join(import.meta.dirname, '../../../docs/account.yaml'), 'utf8')

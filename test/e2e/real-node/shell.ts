@@ -7,6 +7,7 @@ import { type Pty, startInPty } from '../../unit/cli/pty.ts';
 import { BIN } from '../stack/settings.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
+export const HELM_FOLDER = join(BIN, 'real-node/helm4');
 export const SCREEN = { columns: 110, rows: 50 } as const;
 
 /** The prompt starts with an invisible escape sequence that holds the last exit code. */
@@ -30,7 +31,7 @@ export const withUserShell = async (body: (shell: UserShell) => Promise<void>): 
   const env = {
     ...{ HOME: home, TMPDIR: home, USER: 'dev', LANG: 'C.UTF-8', KUBECONFIG: process.env['KUBECONFIG'] },
     ...{ npm_config_prefix: join(home, '.local'), npm_config_offline: 'true', npm_config_update_notifier: 'false' },
-    PATH: [join(home, '.local/bin'), BIN, dirname(process.execPath), process.env['PATH']].join(':'),
+    PATH: [join(home, '.local/bin'), BIN, HELM_FOLDER, dirname(process.execPath), process.env['PATH']].join(':'),
   };
   const tarballName = execFileSync('npm', ['pack', '--silent', ROOT], { cwd: home, env, encoding: 'utf8' }).trim();
   // A wrapper script around Python, such as pyenv's, would unset PS1.

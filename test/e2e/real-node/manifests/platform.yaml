@@ -1,4 +1,4 @@
-# Traefik and Prometheus as pods. Prometheus finds the suite's pods by their annotations. cluster.ts fills in the ${…}.
+# Traefik and Prometheus as pods. Prometheus finds pods by their annotations. cluster.ts fills in the ${…}.
 apiVersion: v1
 kind: Namespace
 metadata: { name: canary-e2e }
@@ -31,7 +31,6 @@ data:
       - job_name: kubernetes-pods
         kubernetes_sd_configs: [{ role: pod }]
         relabel_configs:
-          - { source_labels: [__meta_kubernetes_namespace], action: keep, regex: canary-e2e.* }
           - { source_labels: [__meta_kubernetes_pod_annotation_prometheus_io_scrape], action: keep, regex: "true" }
           - { source_labels: [__meta_kubernetes_pod_annotation_prometheus_io_path], regex: (.+), target_label: __metrics_path__ }
           - { source_labels: [__meta_kubernetes_pod_ip, __meta_kubernetes_pod_annotation_prometheus_io_port], regex: "(.+);(.+)", replacement: "$1:$2", target_label: __address__ }
