@@ -3,13 +3,8 @@
 import { getApiGroup, type Permission } from '../src/kube/objects/objects.ts';
 import { mergePermissions } from '../src/kube/objects/rbac.ts';
 import type { TrafficRouter } from '../src/ports/traffic-router.ts';
-import { gatewayApiRouter } from '../src/routers/gateway-api/gateway-api.ts';
 import { GATEWAY_PROFILES, type GatewayProfile, GENERIC_GATEWAY_PROFILE } from '../src/routers/gateway-api/profiles.ts';
 import { routers } from '../src/routers/index.ts';
-import { istioRouter } from '../src/routers/istio/istio.ts';
-import { nginxRouter } from '../src/routers/nginx/nginx.ts';
-import { replicasRouter } from '../src/routers/replicas.ts';
-import { traefikRouter } from '../src/routers/traefik/traefik.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { formatDuration } from '../src/util/format.ts';
 import { ALL_ROUTER_ROWS, type RouterRow } from '../test/e2e/suites/routers/rows.ts';
@@ -51,11 +46,6 @@ const formatTestedOnCell = (router: TrafficRouter): string =>
     (row) => row.plane ?? `*${describeSchemaOrigin(row)}${row.proxy === undefined ? ' only' : ' and a proxy'}*`,
   );
 
-const formatRouteInputForms = ({ name, kinds }: TrafficRouter): string =>
-  kinds.length === 0
-    ? formatInlineCode(name)
-    : kinds.map(({ aliases }) => formatInlineCode(`${aliases[0]}/NAME`)).join(', ');
-
 const formatRouterLink = ({ name }: TrafficRouter, folder: string): string =>
   `[${formatInlineCode(name)}](${folder}${findRouterDocs(name).link})`;
 
@@ -79,41 +69,8 @@ export const renderAllRoutersTable = (folder: string): string =>
     ]),
   );
 
-const POPULAR_ROUTERS: readonly TrafficRouter[] = [
-  gatewayApiRouter,
-  istioRouter,
-  nginxRouter,
-  traefikRouter,
-  replicasRouter,
-];
-
-const renderPopularRoutersTable = (prefix: string): string =>
-  renderDocsTable(
-    ['Router', '`route`', 'Smallest step', 'Tested on'],
-    POPULAR_ROUTERS.map((router) => [
-      formatRouterLink(router, prefix),
-      formatRouteInputForms(router),
-      formatSmallestStep(router),
-      formatTestedOnCell(router),
-    ]),
-  );
-
-const describeTestDepth = (router: TrafficRouter): string => {
-  const rows = listRouterTestRows(router);
-  if (rows.some(({ plane }) => plane !== null)) return 'Also tested with real traffic';
-  if (rows.some(({ proxy }) => proxy !== undefined)) return 'Real proxy, never the real controller';
-  return 'Schema checks only, never run';
-};
-
-/** Renders the README's table of the most used routers, and lists the others by how they are tested. */
-export const renderReadmeRouters = (): string => {
-  const prefix = 'docs/routers/';
-  const otherRouters = routers.filter((router) => !POPULAR_ROUTERS.includes(router));
-  const lines = [...Map.groupBy(otherRouters, describeTestDepth)].map(
-    ([depth, group]) => `- **${depth}:** ${group.map((router) => formatRouterLink(router, prefix)).join(', ')}`,
-  );
-  return `${renderPopularRoutersTable(prefix)}\n\n${lines.sort().join('\n')}`;
-};
+export const renderReadmeRouters = (): string =>
+  routers.map((router) => formatRouterLink(router, 'docs/routers/')).join(', ');
 
 // --- a router's page ------------------------------------------------------------
 

@@ -59,6 +59,8 @@ jobs:
       - run: sudo --preserve-env=HOME env "PATH=$PATH" npm run e2e -- --full
       - if: always()
         run: sudo --preserve-env=HOME env "PATH=$PATH" npx node test/page/run.ts
+      - if: always()
+        run: npx node test/pictures/charts.ts
 
   real-apps:
     name: e2e, real apps on kind

@@ -42,7 +42,7 @@ describe('whole workflows in the documentation', () => {
         .map((run) => ({ where, run })),
     );
 
-    expect(scripts.length).toBeGreaterThan(1);
+    expect(scripts.map(({ where }) => where)).toContain('examples/monorepo/workflows/release.yml');
     expect(scripts.filter(({ run }) => !/--kubeconfig|> "\$KUBECONFIG"/.test(run)).map(({ where }) => where)).toEqual(
       [],
     );
