@@ -86,7 +86,7 @@ const runCaseAndBuildRows = async (
   recorder.recordDuration(testCase.name, (Date.now() - startedAt) / 1000);
   const { passed = 0, failed = 0 } = recorder.results().find(({ suite }) => suite === testCase.name) ?? {};
   const verdict = failed === 0 ? `${passed} passed` : `${failed} FAILED`;
-  const releaseRows = rows.length === 0 ? [['', 'not run', '', '', '', '']] : rows;
+  const releaseRows = rows.length === 0 ? [['', failed === 0 ? '' : 'not run', '', '', '', '']] : rows;
   return releaseRows.map((cells, index) => [
     testCase.name,
     testCase.app,
