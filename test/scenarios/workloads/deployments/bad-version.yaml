@@ -8,5 +8,4 @@ users: httproute/web
 ends: rolled-back metric-failed
 rules: [preset-auto-selected]
 result: { steps: [{ metrics: [{ name: "http: failures", verdict: failed }, { name: "http: latency", verdict: pass }] }] }
-shows: ["`http: failures`", "**What to do next**: Find the cause"]
-hides: [mermaid]
+shows: ["`http: failures`", "**What to do next**: Find the cause", mermaid]
