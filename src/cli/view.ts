@@ -5,7 +5,7 @@ import type { Rollout, StepMetric, StepRecord } from '../model/rollout.ts';
 import { toSafeSingleLine } from '../report/escape.ts';
 import { buildReportHeadline } from '../report/headline.ts';
 import { inlineTextToPlain } from '../report/inline.ts';
-import { formatDurationProgress, formatMetricValue } from '../report/numbers.ts';
+import { formatMetricValue } from '../report/numbers.ts';
 import { buildControlCommandHeadline, isRolloutOrphaned } from '../report/overview.ts';
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { formatLatencyQuantile } from '../report/responses.ts';
@@ -16,6 +16,7 @@ import {
   getNewVersionTrafficShare,
   listMetricColumns,
 } from '../report/subject.ts';
+import { formatStepDuration } from '../report/table.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
@@ -44,18 +45,15 @@ const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [TerminalStyle
 
 const NOT_ANALYSED_ICON: readonly [TerminalStyle, string] = ['dim', '–'];
 
-const formatStepsLine = (rollout: Rollout, paint: Colorize): string => {
+const formatStepsLine = (rollout: Rollout, now: Ms, paint: Colorize): string => {
   const { plan, steps } = rollout;
   const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
     const [plannedStep, record] = [plan.steps[index], steps[index]];
     const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatCohortOrMirrorSuffix(plannedStep ?? {})}`;
     if (record === undefined) return paint('dim', `○ ${weight}`);
     const [style, icon] = hasStepPassedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
-    const isTimed = record.verdict === 'running' && record.intervalMs > 0;
-    return paint(
-      style,
-      `${icon} ${weight}${isTimed ? ` (${formatDurationProgress(record.heldMs, record.intervalMs)})` : ''}`,
-    );
+    const duration = record.verdict === 'running' ? formatStepDuration(record, now) : null;
+    return paint(style, `${icon} ${weight}${duration === null ? '' : ` (${duration})`}`);
   });
   return `Steps    ${cells.join('  ')}`;
 };
@@ -158,7 +156,7 @@ const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): read
   paint('dim', markdownToPlainText(renderRolloutNameAndVersionsLine(rollout, now))),
   '',
   formatTrafficBar(rollout, paint),
-  formatStepsLine(rollout, paint),
+  formatStepsLine(rollout, now, paint),
   '',
   ...formatComparisonTable(
     getLatestStepRecord(rollout)?.endedAt == null ? '' : 'LAST STEP',
