@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import type { ReleaseRecord } from '../../src/history/release-record.ts';
 import { buildGroupRelease, GROUP_SERVICES, inGroupShop } from './group-shop.ts';
 import {
   LIFECYCLE_SHOP_OPTIONS,
@@ -16,7 +15,7 @@ const HISTORY_NAME = 'canary-history-checkout';
 
 const readHistory = ({ cluster }: Pick<Shop, 'cluster'>, deployment = 'checkout') =>
   Object.values(cluster.get('v1', 'ConfigMap', 'shop', `canary-history-${deployment}`)?.['data'] ?? {})
-    .map((text) => JSON.parse(text) as ReleaseRecord)
+    .map((text) => JSON.parse(text))
     .toSorted((a, b) => a.finishedAt.localeCompare(b.finishedAt));
 
 const listEvents = ({ cluster }: Shop) =>
