@@ -110,7 +110,7 @@ inputs:
     description: How much evidence a rollback needs.
     required: false
   min-requests:
-    description: The number of user requests that the canary must serve in each step.
+    description: The number of user requests that the canary must serve.
     required: false
   require-evidence:
     description: Promote only with 95% confidence that the canary's error rate is below this multiple of stable's.
