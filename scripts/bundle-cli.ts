@@ -52,7 +52,7 @@ export const bundleCli = async (entry: string, folder: string): Promise<void> =>
     output: { ...output, dir: folder },
   });
   const input = Object.fromEntries([...libraryEntries].sort());
-  await build({ input, platform: 'node', output: { ...output, dir: join(folder, 'libraries') } });
+  await build({ input, platform: 'node', output: { ...output, exports: 'named', dir: join(folder, 'libraries') } });
 
   writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
   const requireFromBundle = createRequire(join(folder, 'index.js'));
