@@ -91,6 +91,10 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
   return harms.toSorted((a, b) => b.failures - a.failures || b.requests - a.requests)[0] ?? null;
 };
 
+/** Without a label for them, probes are subtracted from the successes only, so those that fail remain in the count. */
+const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
+  plan.metrics.some((spec) => spec.kind === 'counted' && (spec.signals?.probes.length ?? 0) > 0);
+
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.traffic.firstAt === null) return null;
   const harm = countCanaryRequestsAndFailures(rollout);
@@ -110,5 +114,9 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   if (harm.isLowerBound && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${requests} sent to the canary.`;
   const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
-  return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${requests} sent to the canary.`;
+  const caveat =
+    harm.failures > 0 && mayCountFailedProbes(rollout)
+      ? ' Some may have been failed probes, which the metric cannot tell from users.'
+      : '';
+  return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${requests} sent to the canary.${caveat}`;
 };

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import type { MetricSpec } from '../../../src/model/metric-spec.ts';
+import { describeUserImpact } from '../../../src/report/harm.ts';
+import { inlineTextToPlain } from '../../../src/report/inline.ts';
+import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
+
+test.each([
+  { probes: [{ route: null, everyMs: 10_000, isStartup: false }], mentionsProbes: true },
+  { probes: [], mentionsProbes: false },
+])('the impact mentions probes only if the metric counts them ($mentionsProbes)', ({ probes, mentionsProbes }) => {
+  const { plan } = rolledBackRollout;
+  const metrics = plan.metrics.map((spec) => ({ ...spec, signals: { probes } }) as unknown as MetricSpec);
+
+  const impact = describeUserImpact({ ...rolledBackRollout, plan: { ...plan, metrics } });
+
+  expect(impact && inlineTextToPlain(impact).includes('probes')).toBe(mentionsProbes);
+});
