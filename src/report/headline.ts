@@ -417,7 +417,10 @@ const buildRejectedHeadline = (
   }
   if (outcome.reason.code === 'command-refused')
     return inlineText`⚪ ${name}: refused: ${formatReasonClause(outcome.reason, now)}`;
-  return inlineText`⚪ ${name}: nothing was touched: ${formatReasonClause(outcome.reason, now)}`;
+  // A finding is printed in full below the headline.
+  const cause =
+    outcome.findings.length > 0 ? toHeadlineClause(outcome.reason.text, now) : formatReasonClause(outcome.reason, now);
+  return inlineText`⚪ ${name}: nothing was touched: ${cause}`;
 };
 
 const CAUSE_TEXTS: Readonly<Record<PresetFailureCause, string>> = {

@@ -1,6 +1,6 @@
 // Derives the names, versions and traffic share of the release that a report describes.
 
-import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
+import { hasMovingTag, isSameImage, withoutImageDigest } from '../kube/objects/image-name.ts';
 import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
 import { LOGS_METRIC_NAME } from '../model/logs.ts';
 import type { MetricSpec } from '../model/metric-spec.ts';
@@ -35,6 +35,12 @@ export const resolveReportClusterName = (subject: ReportSubject, configuredName:
 export const formatDeploymentInCluster = (deployment: string, cluster: string | null | undefined): InlineText =>
   cluster == null ? inlineText`${deployment}` : inlineText`${deployment} in ${cluster}`;
 
+const formatDigestSuffix = (image: string): string =>
+  image.includes('@') ? `@${image.replace(/^.*:/, '').slice(0, 12)}` : '';
+
+const differsOnlyInDigest = (image: string, other: string): boolean =>
+  formatDigestSuffix(image) !== formatDigestSuffix(other) && withoutImageDigest(image) === withoutImageDigest(other);
+
 /** Splits an image into its repository name, without registry and path, and its tag or short digest. */
 const splitImageNameAndVersion = (image: string): { readonly name: string; readonly version: string } => {
   const [reference = '', digest = ''] = image.split('@');
@@ -44,7 +50,7 @@ const splitImageNameAndVersion = (image: string): { readonly name: string; reado
   const tag = colon < 0 ? '' : lastSegment.slice(colon + 1);
   // A mutable tag does not identify an image, so the digest is added.
   if (tag !== '' && digest !== '' && hasMovingTag(reference))
-    return { name, version: `${tag}@${digest.replace(/^.*:/, '').slice(0, 12)}` };
+    return { name, version: `${tag}${formatDigestSuffix(image)}` };
   if (tag !== '') return { name, version: /^[0-9a-f]{40}$/.test(tag) ? tag.slice(0, 12) : tag };
   return { name, version: digest === '' ? 'latest' : digest.replace(/^(sha256:.{12}).*$/, '$1') };
 };
@@ -79,7 +85,7 @@ export const formatOldAndNewVersion = (plan: Plan): VersionLabels => {
 export const describeReleasedVersion = (plan: Plan): string => inlineTextToPlain(formatOldAndNewVersion(plan).to);
 
 /**
- * Formats the old and new image as inline code. Tags are used if they differ, and otherwise the full image names. A
+ * Formats the old and new image as inline code. Tags or digests are used if they differ, and otherwise the full names. A
  * suffix such as `+1` counts further changed containers.
  */
 const formatOldAndNewImage = (plan: Plan): VersionLabels => {
@@ -92,6 +98,10 @@ const formatOldAndNewImage = (plan: Plan): VersionLabels => {
   if (from === undefined)
     return { from: inlineText`the old version`, to: formatLabel(formatShortImageVersion(to.image)) };
   const [before, after] = [splitImageNameAndVersion(from.image), splitImageNameAndVersion(to.image)];
+  if (before.version === after.version && differsOnlyInDigest(from.image, to.image)) {
+    const formatPinned = (image: string): InlineText => formatLabel(`${after.version}${formatDigestSuffix(image)}`);
+    return { from: formatPinned(from.image), to: formatPinned(to.image) };
+  }
   if (before.version === after.version) return { from: formatLabel(from.image), to: formatLabel(to.image) };
   if (before.name !== after.name) {
     return { from: formatLabel(`${before.name}:${before.version}`), to: formatLabel(`${after.name}:${after.version}`) };

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { createFinding } from '../../../src/findings/finding.ts';
 import { findPermanentStartFailure } from '../../../src/kube/objects/pod-start.ts';
+import { buildRejectionFromFindings } from '../../../src/model/rejection.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
 import { shortenMessage } from '../../../src/util/shorten.ts';
@@ -47,4 +49,13 @@ describe('a long error', () => {
   ])('is cut %s', (_, long, short) => {
     expect(shortenMessage(long)).toBe(short);
   });
+});
+
+test('a long pre-flight error is shortened in the headline, and appears whole once', () => {
+  const rejection = buildRejectionFromFindings([createFinding('rbac-missing', '', text)], null);
+
+  const comment = renderPullRequestComment(rejection, { now: 0, journal: [], pods: [], podLines: false });
+
+  expect(comment.indexOf('\n')).toBeLessThan(180);
+  expect(comment.split(message)).toHaveLength(2);
 });

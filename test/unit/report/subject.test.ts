@@ -54,6 +54,13 @@ describe('describeReleasedVersion', () => {
     expect(describeReleasedVersion(buildTestPlan({ configChanges: buildChanges(['LEVEL']) }))).toBe('1.4.2');
   });
 
+  test('names the running tag with a digest by the tag and the start of the digest', () => {
+    const images = target.images.map((entry) => ({ ...entry, image: `${entry.image}@sha256:${'ab'.repeat(32)}` }));
+    const plan = buildTestPlan({ fromImages: target.images, target: { ...target, images } });
+
+    expect(describeReleasedVersion(plan)).toBe('1.4.2@abababababab');
+  });
+
   test.each([
     ['1.4.2 (config: LOG_LEVEL, timeout)', ['LOG_LEVEL', 'timeout', 'timeout', 'annotations[checksum/config]']],
     ['1.4.2 (config: annotations[checksum/config])', ['annotations[checksum/config]']],
