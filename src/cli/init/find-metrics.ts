@@ -75,7 +75,9 @@ export type MetricsProbeResult = FoundMetrics | { readonly hasData: false; reado
 
 /** Runs the pre-flight metrics check once, without waiting for new scrapes. */
 export const probeStableMetrics = async (input: PreflightContext): Promise<MetricsProbeResult> => {
-  const { cluster, workload, spec, source, presets, now, signal } = input;
+  const { cluster, workload, spec, presets, now, signal } = input;
+  // An app may count trial scrapes as requests, and they would tell `init` nothing.
+  const source = input.source && { ...input.source, readAhead: async () => null };
   const { target, chosen, seen } = await discoverWorkloadAndRoute(input, buildWorkloadRequest(input));
   if (target === null || chosen === null) return { hasData: false, why: 'The Deployment cannot be released as it is.' };
   const readResult = await readObjectsIntoCache(

@@ -22,6 +22,7 @@ export interface MetricsEndpointCandidate {
 
 type UnresolvedCandidate = Omit<MetricsEndpointCandidate, 'endpoint'>;
 
+export const DECLARED_BY_PORT_NAME = 'the port name';
 const MAX_ENDPOINT_CANDIDATES = 3;
 /** Matches port names such as `metrics`, `http-metrics`, `http-prom` and `prometheus`. */
 const METRICS_PORT_NAME = /(^|-)(metrics|prom|prometheus)(-|$)/;
@@ -75,7 +76,7 @@ export const findMetricsEndpointCandidates = async (
 const listMetricsEndpointsFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
   listPodPorts(pod)
     .filter(({ name }) => METRICS_PORT_NAME.test(name))
-    .map(({ name }) => ({ spec: { kind: 'port', port: name, path: '/metrics' }, declaredBy: 'the port name' }));
+    .map(({ name }) => ({ spec: { kind: 'port', port: name, path: '/metrics' }, declaredBy: DECLARED_BY_PORT_NAME }));
 
 /**
  * Lists the metrics endpoints that a PodMonitor or ServiceMonitor declares for a pod or Service. An endpoint's `port`

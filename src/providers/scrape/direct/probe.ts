@@ -15,7 +15,7 @@ import type { PodReader } from '../read-pod.ts';
 import { createPodMetricsReader } from '../read-pod.ts';
 import { doesScrapeMatchPrometheus, getLastSeriesPoint, listRequestCountSeries } from './agreement.ts';
 import type { MetricsEndpointCandidate } from './candidates.ts';
-import { findMetricsEndpointCandidates } from './candidates.ts';
+import { DECLARED_BY_PORT_NAME, findMetricsEndpointCandidates } from './candidates.ts';
 import type { CounterSample } from './series-pairing.ts';
 import { isCounterSample } from './series-pairing.ts';
 
@@ -79,12 +79,27 @@ export const chooseDirectScrapeMetrics = async (
   if (stored.length > 0 && stored.every(({ isAggregated }) => isAggregated))
     return declineDirectScrape(AGGREGATED_REASON);
   const reasons: string[] = [];
-  for (const candidate of endpoints) {
+  for (const candidate of orderEndpointsForTrial(endpoints, stored)) {
     const choice = await probeMetricsEndpoint(candidate, queries, stored, options, signal);
     if (choice.scraper !== null) return choice;
     reasons.push(choice.how);
   }
   return declineDirectScrape(reasons.join('; '));
+};
+
+/**
+ * Trial scrapes of an endpoint that counts them would look like users in the history of an idle app. If a series shows
+ * that Prometheus's scrapes are counted, as podinfo's `path="metrics"` does, a separate metrics port is tried first.
+ */
+const orderEndpointsForTrial = (
+  endpoints: readonly MetricsEndpointCandidate[],
+  stored: readonly Sample[],
+): readonly MetricsEndpointCandidate[] => {
+  const series = stored.filter(isCounterSample).flatMap(listRequestCountSeries);
+  const labelValues = new Set(series.flatMap(({ id }) => [...parseSeriesLabels(id).values()]));
+  const seemsCounted = ({ declaredBy, endpoint: { path } }: MetricsEndpointCandidate): boolean =>
+    declaredBy !== DECLARED_BY_PORT_NAME && (labelValues.has(path) || labelValues.has(path.slice(1)));
+  return endpoints.toSorted((a, b) => Number(seemsCounted(a)) - Number(seemsCounted(b)));
 };
 
 const probeMetricsEndpoint = async (

@@ -162,6 +162,19 @@ describe('comparing a direct scrape with Prometheus', () => {
     check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),
   });
 
+  test("tries only the separate metrics port if the annotated one counts Prometheus's scrapes", async () => {
+    const status = { podIP: '10.1.2.3', conditions: [{ type: 'Ready', status: 'True' }] };
+    const annotations = { 'prometheus.io/scrape': 'true', 'prometheus.io/port': '8080' };
+    const fixture = createPodScrapeFixture([{ ...buildScrapedPod('s-1', { annotations }), status }]);
+    fixture.pages.set('s-1', 'http_requests_total{code="200",path="metrics"} 100\n');
+    const prometheus = createPrometheusWithSample(buildCounterSample(buildSeries({ ...JOB_LABEL, path: 'metrics' })));
+
+    const { metrics } = await chooseDirectScrapeMetrics(prometheus, [buildPodCounterQuery()], fixture, scrapeSignal);
+
+    expect(metrics).toEqual(['errors']);
+    expect(fixture.asked.filter((request) => request.includes(':8080'))).toEqual([]);
+  });
+
   test('scrapes no pod if Prometheus sums the series', async () => {
     const fixture = createReadyPodFixture(formatRequestsTotal(100));
     const prometheus = createPrometheusWithSample({
