@@ -14,7 +14,7 @@ export interface SecretSpan {
 }
 
 const SECRET_WORD_PATTERN =
-  /^(?:\w*pass(?:word|wd|phrase)s?|pass|pwd|\w*tokens?|\w*secrets?|(?:api|access|secret|private)?keys?|credentials?|signature|sig|auth|authorization|jwt|salt|dsn)$/;
+  /^(?:\w*pass(?:word|wd|phrase)s?|(?:db|admin|root|user)?pass|pwd?|\w*tokens?|\w*secrets?|(?:api|access|secret|private)?keys?|credentials?|signature|sig|auth|authorization|jwt|salt|dsn)$/;
 /**
  * A key whose name contains one of these words is not treated as a secret. For example, `existingSecret` and
  * `secretName` only refer to a Secret, and `topologyKey` is unrelated.
@@ -30,6 +30,8 @@ const splitNameIntoWords = (name: string): readonly string[] =>
 
 export const isSecretName = (name: string): boolean => {
   const words = splitNameIntoWords(name);
+  // The last word says what a value is, so `CACHE_PASSWORD` is a secret, unlike `passwordFile`.
+  if (/pass(?:word|wd|phrase)$/.test(words.at(-1) ?? '')) return true;
   return (
     words.some((word) => SECRET_WORD_PATTERN.test(word)) && !words.some((word) => NON_SECRET_WORD_PATTERN.test(word))
   );

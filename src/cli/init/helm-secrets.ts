@@ -55,21 +55,23 @@ const escapeTokenForDoubleQuotes = ({ text, isVariable }: ShellToken): string =>
 
 const NON_SECRET_KEY_PATTERN =
   /image|tag|repository|registry|digest|version|sha|commit|revision|checksum|host|name|id$|arn/i;
+const SECRETS_MAP_PATTERN = /^(?:secrets?(?:Env|Data)?|envSecrets?|passwords|credentials|tokens|basicAuth)$/;
+/** Matches a connection string without a scheme, such as Go's `user:password@tcp(db)/name`, but no image digest. */
+const PASSWORD_BEFORE_HOST_PATTERN = /^(?!mailto:)[\w.-]+:(?!\/\/)[^\s\uFFFC]+@(?!sha256:)\w/;
 
 /**
- * True if a Helm value is a secret, because its key has a name such as `password`. Unless the key is known to be
- * public, a value also counts if it is under `secrets` or looks random.
+ * True if a Helm value is a secret, because its key has a name such as `password`, or is under one such as `secrets`.
+ * Unless the key is known to be public, a value also counts if it looks random.
  */
 export const isSecretHelmValue = (path: string, value: string): boolean => {
   const keys = path.split(/(?<!\\)\./);
   const key = keys.at(-1) ?? '';
   if (key === 'key' && /tolerations|affinity|matchExpressions|Ref\./i.test(path)) return false;
   if (isSecretName(key)) return true;
-  if (NON_SECRET_KEY_PATTERN.test(key)) return false;
-  return (
-    keys.slice(0, -1).some((parent) => /^secrets?(?:Env|Data)?$|^envSecrets?$/.test(parent)) ||
-    isRandomLookingValue(value)
-  );
+  const isUnderSecrets = keys.slice(0, -1).some((parent) => SECRETS_MAP_PATTERN.test(parent));
+  if (isUnderSecrets && !/name$/i.test(key)) return true;
+  if (PASSWORD_BEFORE_HOST_PATTERN.test(value)) return true;
+  return !NON_SECRET_KEY_PATTERN.test(key) && isRandomLookingValue(value);
 };
 
 const isRandomLookingValue = (value: string): boolean => findRandomLookingStrings(value).join('') === value;
