@@ -4,14 +4,15 @@
 // repository's credentials. The same holds for a checked-out workflow, so nothing is read from it in CI.
 import { randomBytes } from 'node:crypto';
 import type { Invocation } from '../bootstrap/invocation.ts';
+import type { ConnectedCluster } from '../kube/client/cluster.ts';
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
-import type { Cluster } from '../ports/cluster.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { findProxyForUrl } from '../system/http/proxy.ts';
 import { asString } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import type { CliContext } from './subcommand.ts';
 import {
+  describeTakenInputs,
   hasWorkflowExpression,
   listConfiguredDeployments,
   listReleaseSteps,
@@ -25,6 +26,8 @@ type CommandContext = Pick<CliContext, 'run' | 'workspace' | 'options'>;
 const COMMANDS_WITHOUT_DEFAULTS = ['init', 'kubeconfig', 'migrate', 'completion'];
 /** These inputs can name their own namespace, or install the app for the first time in that of the context. */
 const FILE_INPUTS = ['helm', 'apply', 'manifest'];
+/** These can change the running version, so they never leave a namespace that the user has chosen in the context. */
+const RELEASING_COMMANDS = ['plan', 'run', 'rollback', 'sweep'];
 /** Most systems set `CI`. The others are for Jenkins, TeamCity, Azure Pipelines and CodeBuild. */
 const CI_VARIABLES = ['CI', 'GITHUB_ACTIONS', 'BUILD_ID', 'BUILD_NUMBER', 'TF_BUILD', 'CODEBUILD_BUILD_ID'];
 
@@ -52,7 +55,7 @@ const findSharedInput = (steps: readonly ReleaseStep[], name: string): string | 
 };
 
 /** Returns null for an invalid kubeconfig, which the command reports itself. */
-const connectQuietly = ({ connect, inputs, environment }: Invocation): Cluster | null => {
+const connectQuietly = ({ connect, inputs, environment }: Invocation): ConnectedCluster | null => {
   const connection = connect?.({
     kubeconfig: inputs.values['kubeconfig'] ?? null,
     context: inputs.values['context'] ?? null,
@@ -80,6 +83,12 @@ const findNamespaceDefault = async (
   if (options['offline'] === true) return namespace;
   const cluster = connectQuietly(run);
   if (cluster === null || cluster.defaultNamespace === namespace) return undefined;
+  if (cluster.defaultNamespace !== 'default' && RELEASING_COMMANDS.includes(run.inputs.values['command'] ?? '')) {
+    run.log.warning(
+      `Using the context's namespace ${cluster.defaultNamespace}. For the workflow's, add -n ${namespace}`,
+    );
+    return undefined;
+  }
   const [name = steps[0]?.deployments[0]] = listConfiguredDeployments(workspace, run.inputs.values);
   // Only a Deployment can be looked up here. A name such as `ksvc/web` is another kind.
   if (name === undefined || !/^[a-z0-9][a-z0-9.-]*$/.test(name)) return undefined;
@@ -92,6 +101,18 @@ const findNamespaceDefault = async (
       `Using the context's namespace ${cluster.defaultNamespace}, which also has a Deployment ${name}. For the workflow's, add -n ${namespace}`,
     );
   return undefined;
+};
+
+/** A laptop and a runner can have different names for one cluster, so a difference is only a warning. */
+const warnIfContextDiffers = (run: Invocation, steps: readonly ReleaseStep[]): void => {
+  const cluster = connectQuietly(run);
+  if (cluster === null) return;
+  const [context, namespace] = [findSharedInput(steps, 'context'), findSharedInput(steps, 'namespace')];
+  if (context !== undefined && context !== cluster.context)
+    run.log.warning(`The workflow's settings are for the context ${context}, but this command uses ${cluster.context}`);
+  const isNamespaceFromWorkflow = namespace !== undefined && !('namespace' in run.inputs.values);
+  if (isNamespaceFromWorkflow && !['default', namespace].includes(cluster.defaultNamespace))
+    run.log.warning(`Using the workflow's namespace ${namespace}, and not the context's ${cluster.defaultNamespace}`);
 };
 
 /** Only a release that Helm made is rolled back through Helm. After `run --image`, that would skip a version. */
@@ -113,7 +134,9 @@ const withTargetDefaults = async (cli: CommandContext, steps: readonly ReleaseSt
   // Without a Deployment, these commands cover the namespace.
   const needsDeployment = !['status', 'history', 'sweep'].includes(values['command'] ?? '');
   const [configuredName] = listConfiguredDeployments(workspace, values);
-  if (needsDeployment && (namespace !== undefined || configuredName === undefined)) {
+  const defaultNames = listConfiguredDeployments(workspace, {});
+  const isDefaultConfigForOtherApp = defaultNames.length > 0 && !defaultNames.includes(configuredName ?? '');
+  if (needsDeployment && (namespace !== undefined || configuredName === undefined || isDefaultConfigForOtherApp)) {
     for (const name of ['deployment', 'config', 'environment']) {
       const value = findSharedInput(steps, name);
       if (value !== undefined && !(name in values)) defaults[name] = value;
@@ -129,8 +152,8 @@ const withTargetDefaults = async (cli: CommandContext, steps: readonly ReleaseSt
       defaults['helm'] = replaceWorkflowExpressions(helm, 'unused');
   }
 
-  const taken = Object.entries(defaults).map(([input, value]) => (input === 'helm' ? input : `${input} ${value}`));
-  if (taken.length > 0) run.log.headline(`From ${step?.path}: ${taken.join(', ')}`);
+  if (step !== undefined && Object.keys(defaults).length > 0)
+    run.log.headline(describeTakenInputs(step.path, defaults));
   return { ...run, inputs: { ...run.inputs, values: { ...defaults, ...values } } };
 };
 
@@ -151,7 +174,9 @@ export const withRepositoryDefaults = async (cli: CommandContext): Promise<Resul
     if (versionInput !== undefined)
       return problem(`--tag cannot be combined with --${versionInput}. Remove one of them`);
     const { withWorkflowRelease } = await import('./workflow-release.ts');
-    return withWorkflowRelease(cli, listMatchingSteps(workspace, values), tag);
+    const steps = listMatchingSteps(workspace, values);
+    if (options['offline'] !== true) warnIfContextDiffers(run, steps);
+    return withWorkflowRelease(cli, steps, tag);
   }
 
   if (ciVariable !== undefined || COMMANDS_WITHOUT_DEFAULTS.includes(command)) return ok(run);

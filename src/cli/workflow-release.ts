@@ -6,10 +6,11 @@ import { NOTIFIER_INPUTS } from '../config/inputs/notifier-inputs.ts';
 import { listInputSecrets } from '../config/secrets/secrets.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { parseHelmCommand } from '../whole-release/helm/command.ts';
-import { parseImageEdits, writeManifestsWithTag } from './init/image-step.ts';
+import { listScriptCommands, parseImageEdits, writeManifestsWithTag } from './init/image-step.ts';
 import { withInputValues } from './invocation.ts';
 import type { CliContext } from './subcommand.ts';
 import {
+  describeTakenInputs,
   hasCommitSha,
   hasWorkflowExpression,
   type ReleaseStep,
@@ -30,19 +31,33 @@ const WORKFLOW_ONLY_INPUTS: readonly string[] = [
 const usesCommitSha = ({ inputs, earlierScripts }: ReleaseStep): boolean =>
   VERSION_INPUTS.some((name) => hasCommitSha(inputs[name] ?? '')) || parseImageEdits(earlierScripts).length > 0;
 
+const continuesRollout = ({ inputs }: Invocation): boolean =>
+  ['resume', 'promote'].includes(inputs.values['command'] ?? '');
+
+/** These commands log in or build an image, so they leave the chart and the manifests as they are. */
+const UNRELATED_COMMAND = /^\s*(?:aws eks|az aks|gcloud container|kubelogin|docker|helm registry|cd) /;
+
+const warnOfSkippedScripts = ({ log }: Invocation, { path, inputs, earlierScripts }: ReleaseStep): void => {
+  const mayEditFiles = (command: string): boolean =>
+    !UNRELATED_COMMAND.test(command) && parseImageEdits([command]).length === 0;
+  if (!('image' in inputs) && listScriptCommands(earlierScripts).some(mayEditFiles))
+    log.warning(
+      `--tag does not run the earlier steps in ${path}. If they edit the chart or the manifests, this release lacks those edits`,
+    );
+};
+
 /** Adds the step's inputs that no flag sets. `evaluate` replaces the workflow expressions that it knows. */
 const withStepInputs = (
   run: Invocation,
   { path, inputs }: ReleaseStep,
   evaluate: (text: string, input: string) => string,
 ): Result<Invocation, string> => {
-  const { command } = run.inputs.values;
   const defaults: Record<string, string> = {};
   for (const { name, secret } of INPUTS) {
     const text = inputs[name];
     if (text === undefined || name in run.inputs.values || WORKFLOW_ONLY_INPUTS.includes(name)) continue;
-    // The step's `until` would pause a resumed rollout again, and an open rollout already has its image.
-    if ((command === 'resume' || command === 'promote') && (name === 'until' || name === 'image')) continue;
+    // The step's `until` would pause a resumed rollout again.
+    if (name === 'until' && continuesRollout(run)) continue;
     if (secret) {
       run.log.warning(`\`${name}\` in ${path} is a secret, and is left out. Pass it with --${name}-file`);
       continue;
@@ -58,7 +73,7 @@ const withStepInputs = (
   if (helm.ok && helm.value.flags.some(({ name }) => name === '--post-renderer'))
     return problem(`\`helm\` in ${path} runs a post-renderer. To run that program here, pass the command with --helm`);
   run.mask(listInputSecrets(defaults));
-  if (Object.keys(defaults).length > 0) run.log.headline(`From ${path}: ${Object.keys(defaults).join(', ')}`);
+  if (Object.keys(defaults).length > 0) run.log.headline(describeTakenInputs(path, defaults));
   return ok(withInputValues(run, defaults));
 };
 
@@ -77,6 +92,9 @@ export const withWorkflowRelease = (
     const paths = [...new Set(steps.map(({ path }) => path))].join(', ');
     return problem(`Found ${steps.length} release steps in ${paths}. Name the Deployment, or add -n or --environment`);
   }
+  if (continuesRollout(run) && 'image' in step.inputs)
+    return problem('An open rollout already has its image, which `status` shows. Remove --tag');
+  warnOfSkippedScripts(run, step);
   const stepRun = withStepInputs(run, step, (text) => replaceCommitSha(text, tag));
   if (!stepRun.ok || ['image', 'helm'].some((name) => hasCommitSha(step.inputs[name] ?? ''))) return stepRun;
 

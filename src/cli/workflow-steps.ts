@@ -81,3 +81,13 @@ export const listReleaseSteps = (workspace: string): readonly ReleaseStep[] => {
   const releases = found.filter(({ inputs }) => (inputs['command'] ?? 'run') === 'run');
   return releases.length > 0 ? releases : found.filter(({ inputs }) => inputs['command'] === 'plan');
 };
+
+/** Only these values are printed, because others can be long or hold a secret. */
+const TARGET_INPUTS = ['namespace', 'deployment', 'config', 'environment'];
+
+export const describeTakenInputs = (path: string, inputs: ReleaseStep['inputs']): string => {
+  const taken = Object.entries(inputs).map(([name, value]) =>
+    TARGET_INPUTS.includes(name) ? `${name} ${value}` : `the ${name} input`,
+  );
+  return `From ${path}: ${taken.join(', ')}`;
+};

@@ -1,7 +1,7 @@
 // The workflow step that sets the image in manifests, and its equivalent for `--tag`, which leaves the files unchanged.
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join, relative } from 'node:path';
+import { basename, join, matchesGlob, normalize, relative } from 'node:path';
 import { findManifestFiles } from '../../system/manifest-files.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { replaceCommitSha } from '../workflow-steps.ts';
@@ -11,6 +11,8 @@ export interface ImageEdit {
   /** The image's name in the files, without a tag. It may be a placeholder. */
   readonly name: string;
   readonly repository: string;
+  /** The file arguments of a parsed `sed` command, which may be globs. */
+  readonly files?: readonly string[];
 }
 
 /** Only names of these characters are written into a script. */
@@ -32,15 +34,24 @@ export const formatSedImageScript = ({ name, repository }: ImageEdit, files: rea
   `sed -i -E "s#${buildImageFieldPattern(name)}#\\1${repository}:$GITHUB_SHA\\3#g" ${files.map(quoteShellWord).join(' ')}`;
 
 const KUSTOMIZE_IMAGE = /[\s"'](?:(?<name>[\w./:-]+)=)?(?<repository>[\w./:-]+):<sha>(?=[\s"']|$)/g;
-const SED_IMAGE = /\?\)(?<name>[\w./:[\]-]+)\([^#]*#\\1(?<repository>[\w./:-]+):<sha>\\3#/g;
+const SED_IMAGE = /\?\)(?<name>[\w./:[\]-]+)\([^#]*#\\1(?<repository>[\w./:-]+):<sha>\\3#g" (?<files>.*)/g;
+
+/** Splits scripts into their commands, without comments. */
+export const listScriptCommands = (scripts: readonly string[]): readonly string[] =>
+  scripts
+    .flatMap((script) => script.replaceAll('\\\n', ' ').split(/\n|&&|; /))
+    .filter((command) => !/^\s*(?:#|$)/.test(command));
 
 /** Finds the images to which the two kinds of script above give the commit's SHA. The scripts are never run. */
 export const parseImageEdits = (scripts: readonly string[]): readonly ImageEdit[] => {
   const edits: ImageEdit[] = [];
-  for (const line of replaceCommitSha(scripts.join('\n'), '<sha>').replaceAll('\\\n', ' ').split('\n')) {
-    const pattern = line.includes('kustomize edit set image') ? KUSTOMIZE_IMAGE : SED_IMAGE;
-    for (const { groups: { repository = '', name = repository } = {} } of line.matchAll(pattern))
-      edits.push({ name: name.replaceAll('[.]', '.'), repository });
+  for (const command of listScriptCommands(scripts)) {
+    const pattern = command.includes('kustomize edit set image') ? KUSTOMIZE_IMAGE : SED_IMAGE;
+    for (const { groups = {} } of replaceCommitSha(command, '<sha>').matchAll(pattern)) {
+      const { repository = '', name = repository, files = '' } = groups;
+      const paths = (files.match(/'[^']*'|"[^"]*"|\S+/g) ?? []).map((word) => word.replace(/^['"]|['"]$/g, ''));
+      edits.push({ name: name.replaceAll('[.]', '.'), repository, files: paths });
+    }
   }
   return edits.filter(({ name }) => isPlainImageName(name));
 };
@@ -67,6 +78,7 @@ export const writeManifestsWithTag = (
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'canary-rollout-')));
   process.once('exit', () => rmSync(root, { recursive: true, force: true }));
   const copies: string[] = [];
+  const unusedEdits = new Set(edits);
   const writeCopy = (name: string, text: string): void => {
     const folder = join(root, String(copies.length));
     mkdirSync(folder);
@@ -79,14 +91,21 @@ export const writeManifestsWithTag = (
     if (entry.kind === 'kustomization') {
       // Kustomize rejects an absolute path in `resources`.
       writeCopy('kustomization.yaml', buildOverlay(join('..', relative(root, entry.folder)), edits, tag));
+      unusedEdits.clear();
       continue;
     }
     for (const file of entry.files) {
       let { text } = file;
-      for (const { name, repository } of edits)
+      const fileEdits = edits.filter(({ files }) => files?.some((glob) => matchesGlob(file.path, normalize(glob))));
+      for (const edit of fileEdits) unusedEdits.delete(edit);
+      for (const { name, repository } of fileEdits)
         text = text.replace(new RegExp(buildImageFieldPattern(name), 'gm'), `$01${repository}:${tag}$3`);
       writeCopy(basename(file.path), text);
     }
   }
+  // Releasing the files without the edit would restore the old tag that they have.
+  const [unused] = unusedEdits;
+  if (unused !== undefined)
+    return problem(`Cannot tell in which files the workflow sets ${unused.name}. Use --apply instead of --tag`);
   return ok(copies);
 };

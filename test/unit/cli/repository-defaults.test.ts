@@ -19,7 +19,7 @@ const SHA = formatWorkflowExpression('github.sha');
 const WORKFLOW = '.github/workflows/release-web.yml';
 const HELM = `upgrade web ./chart --set image.tag=${SHA}`;
 
-const buildWorkflow = (inputs: Texts, { run = 'true', uses = 'my-org/canary-rollout@v1' } = {}): string =>
+const buildWorkflow = (inputs: Texts, { run = 'docker build .', uses = 'my-org/canary-rollout@v1' } = {}): string =>
   stringify({
     name: 'release web',
     concurrency: { group: 'release-web' },
@@ -34,11 +34,22 @@ interface Situation {
   /** The API server's answer for the Deployment in the context's namespace. */
   readonly inContext?: string;
   readonly annotations?: Texts;
+  readonly contextNamespace?: string;
+  /** Receives the command's warnings. */
+  readonly warnings?: string[];
 }
 
 /** Returns the command's inputs, or `{ error }`. */
 const resolveInputs = async (command: string, situation: Situation = {}): Promise<Texts> => {
-  const { files, flags, tag, environment = {}, inContext = 'missing', annotations } = situation;
+  const {
+    files,
+    flags,
+    tag,
+    environment = {},
+    inContext = 'missing',
+    annotations,
+    contextNamespace = 'default',
+  } = situation;
   const workspace = mkdtempSync(join(tmpdir(), 'repository-defaults-'));
   onTestFinished(() => rmSync(workspace, { recursive: true }));
   const allFiles = { '.github/canary.yml': 'deployment: web', [WORKFLOW]: buildWorkflow({ helm: HELM }), ...files };
@@ -47,7 +58,7 @@ const resolveInputs = async (command: string, situation: Situation = {}): Promis
     writeFileSync(join(workspace, path), text);
   }
   const read = async ({ namespace }: ObjectRef) => ({
-    kind: namespace === 'staging' ? inContext : 'ok',
+    kind: namespace === contextNamespace ? inContext : 'ok',
     value: { metadata: { annotations } },
   });
   const ignore = (): void => undefined;
@@ -55,10 +66,10 @@ const resolveInputs = async (command: string, situation: Situation = {}): Promis
     environment,
     context: { ...readRunContext({}), workspace },
     inputs: { values: { ...flags, command }, unknown: [] },
-    log: { entry: ignore, warning: ignore, headline: ignore },
+    log: { entry: ignore, warning: (text) => situation.warnings?.push(text), headline: ignore },
     cancelled: new AbortController().signal,
     mask: ignore,
-    connect: () => ok({ defaultNamespace: 'staging', read } as unknown as ConnectedCluster),
+    connect: () => ok({ defaultNamespace: contextNamespace, context: 'prod', read } as unknown as ConnectedCluster),
   };
   const result = await withRepositoryDefaults({ run, workspace, options: { tag } });
   if (!result.ok) return { error: result.problem };
@@ -99,6 +110,16 @@ describe('the namespace from the workflow', () => {
 
     expect(await resolveInputs('abort', { files, flags: { deployment: 'cart' } })).toMatchObject(inputs);
     expect(await resolveInputs('abort', { files })).toEqual({ namespace: 'shop' });
+    const flags = { deployment: 'cart', namespace: 'carts' };
+    expect(await resolveInputs('rollback', { files, flags })).toMatchObject(inputs);
+  });
+
+  test('a release or a rollback stays in the namespace that the context names, and `abort` does not', async () => {
+    const staging = { contextNamespace: 'staging' };
+
+    expect(await resolveInputs('run', { ...staging, flags: { image: 'web:2' } })).toEqual({ image: 'web:2' });
+    expect(await resolveInputs('rollback', staging)).toEqual({});
+    expect(await resolveInputs('abort', staging)).toEqual({ namespace: 'shop' });
   });
 });
 
@@ -139,6 +160,41 @@ describe('the release from the workflow', () => {
 
     expect(await resolveInputs('rollback', { annotations })).toHaveProperty('helm');
     expect(await resolveInputs('rollback')).toEqual({ namespace: 'shop' });
+  });
+
+  test.each<[string[], Situation]>([
+    [[], {}],
+    [['staging'], { contextNamespace: 'staging' }],
+    [['context qa'], { files: { [WORKFLOW]: buildWorkflow({ helm: HELM, context: 'qa' }) } }],
+    [['earlier steps'], { files: { [WORKFLOW]: buildWorkflow({ helm: HELM }, { run: 'docker build . && ./edit' }) } }],
+  ])('--tag warns about %j', async (words, situation) => {
+    const warnings: string[] = [];
+
+    await resolveInputs('run', { ...situation, tag: '2', warnings });
+
+    expect(warnings).toEqual(words.map((word) => expect.stringContaining(word)));
+  });
+
+  test('`promote` rejects a --tag that it could not honour', async () => {
+    const files = { [WORKFLOW]: buildWorkflow({ image: `web:${SHA}` }) };
+
+    expect(await resolveInputs('promote', { files, tag: '2' })).toHaveProperty('error');
+  });
+
+  test("--tag edits only the files that the workflow's step edits", async () => {
+    const resolveWithSedOn = (path: string) => {
+      const run = formatSedImageScript({ name: 'web', repository: 'web' }, [path]);
+      const manifests = { 'k8s/a.yaml': 'image: web:1', 'k8s/pinned.yaml': 'image: web:0.9' };
+      return resolveInputs('plan', {
+        files: { [WORKFLOW]: buildWorkflow({ apply: 'k8s' }, { run }), ...manifests },
+        tag: '2',
+      });
+    };
+
+    const { apply = '' } = await resolveWithSedOn('./k8s/a.yaml');
+
+    expect(apply.split('\n').map((path) => readFileSync(path, 'utf8'))).toEqual(['image: web:2', 'image: web:0.9']);
+    expect(await resolveWithSedOn('elsewhere.yaml')).toHaveProperty('error');
   });
 
   test("--tag sets only the step's image, in a copy of the manifests", async () => {
