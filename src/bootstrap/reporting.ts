@@ -124,7 +124,12 @@ export const createReportingContext = (
   });
   const notifier = createRunNotifier(run, settings, fleet.savedSettings);
   let connectedCluster: Cluster | null = null;
-  const history = createHistoryReporter(() => connectedCluster, toSavedWorkflowRunInfo(context));
+  const history = createHistoryReporter({
+    getCluster: () => connectedCluster,
+    currentRun: toSavedWorkflowRunInfo(context),
+    group: spec?.group,
+    cancelled: run.cancelled,
+  });
   const allReporters = [outbox.reporter, ...reporters.all, fleet.records, history];
   if (notifier !== null) allReporters.push(notifier);
   const reports = createReporterGroup(allReporters, warn);

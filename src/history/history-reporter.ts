@@ -14,6 +14,16 @@ import { buildReleaseRecords, type ReleaseRecord } from './release-record.ts';
 
 /** The job waits for the last report, so an API server that does not respond must not hold it up for long. */
 const REPORT_TIMEOUT_MS: Ms = 5_000;
+/** A cancelled job has 10 seconds left, in which it must also write its outputs. */
+const CANCELLED_REPORT_TIMEOUT_MS: Ms = 2_000;
+
+interface HistoryOptions {
+  readonly getCluster: () => Cluster | null;
+  readonly currentRun: RunInfo;
+  /** The Deployments of a step that names several. */
+  readonly group: readonly string[] | undefined;
+  readonly cancelled: AbortSignal;
+}
 
 interface DeploymentReport {
   readonly stableRef: ObjectRef;
@@ -22,11 +32,19 @@ interface DeploymentReport {
   readonly record: ReleaseRecord | undefined;
 }
 
-const listDeploymentReports = (outcome: RunOutcome, currentRun: RunInfo): readonly DeploymentReport[] => {
+const listDeploymentReports = (
+  outcome: RunOutcome,
+  { currentRun, group }: HistoryOptions,
+): readonly DeploymentReport[] => {
   const records = buildReleaseRecords(outcome, currentRun);
   if (outcome.kind === 'first-release') {
-    const stableRef = deploymentWorkload.getStableRef(outcome.subject.namespace ?? '', outcome.subject.deployment);
-    return records.map((record) => ({ stableRef, events: [buildOutcomeEvent(record)], record }));
+    return records.flatMap((record) =>
+      (group ?? [record.deployment]).map((deployment) => ({
+        stableRef: deploymentWorkload.getStableRef(outcome.subject.namespace ?? '', deployment),
+        events: [buildOutcomeEvent(record)],
+        record: { ...record, deployment },
+      })),
+    );
   }
   if (outcome.kind !== 'finished') return [];
   const { rollout } = outcome;
@@ -42,7 +60,7 @@ const listDeploymentReports = (outcome: RunOutcome, currentRun: RunInfo): readon
   });
 };
 
-export const createHistoryReporter = (getCluster: () => Cluster | null, currentRun: RunInfo): Reporter => {
+export const createHistoryReporter = (options: HistoryOptions): Reporter => {
   const stableByRef = new Map<string, KubeObject>();
   const writtenKeys = new Set<string>();
   /** Events are optional, so a missing permission ends them without a warning. */
@@ -71,7 +89,7 @@ export const createHistoryReporter = (getCluster: () => Cluster | null, currentR
     const { stableRef, events, record } = report;
     const recordKey = `${toCacheKey(stableRef)} ${JSON.stringify(record)}`;
     const isRecordDue = record !== undefined && !writtenKeys.has(recordKey);
-    const signal = AbortSignal.timeout(REPORT_TIMEOUT_MS);
+    const signal = AbortSignal.timeout(options.cancelled.aborted ? CANCELLED_REPORT_TIMEOUT_MS : REPORT_TIMEOUT_MS);
     let stable = stableByRef.get(toCacheKey(stableRef));
     // The history's owner is read again, because the garbage collector deletes an object whose owner was replaced.
     if (stable === undefined || isRecordDue) {
@@ -89,9 +107,9 @@ export const createHistoryReporter = (getCluster: () => Cluster | null, currentR
   };
 
   const reportOutcome = async (outcome: RunOutcome): Promise<void> => {
-    const cluster = getCluster();
+    const cluster = options.getCluster();
     if (cluster === null) return;
-    const reports = listDeploymentReports(outcome, currentRun);
+    const reports = listDeploymentReports(outcome, options);
     const errors = await Promise.all(reports.map((report) => writeReport(cluster, report)));
     const error = errors.find((message) => message !== null);
     if (error !== undefined) throw new Error(error);

@@ -108,6 +108,14 @@ describe('the release history', () => {
       for (const deployment of GROUP_SERVICES)
         expect(readHistory(team, deployment).at(-1)).toMatchObject({ deployment, status: 'promoted' });
     }));
+
+  test('records a release that needs no canary for each of its services', () =>
+    inGroupShop('apply', async (team) => {
+      await team.deploy(buildGroupRelease('1.4.2', { web: '1', api: '1', admin: '1', mode: '1' }));
+
+      for (const deployment of GROUP_SERVICES)
+        expect(readHistory(team, deployment)).toMatchObject([{ deployment, status: 'promoted' }]);
+    }));
 });
 
 describe('Events', () => {
