@@ -16,6 +16,9 @@ import { toLogSafeJson } from '../util/workflow-commands.ts';
 import type { CliContext } from './subcommand.ts';
 import { rewordMessageForCli } from './wording.ts';
 
+/** The CLI is installed without the manual, so reports link to its pages. */
+const MANUAL_BASE_URL = 'https://github.com/OWNER/canary-rollout/blob/v1';
+
 export const isJsonOutput = ({ options }: CliContext): boolean => options['output'] === 'json';
 
 export const buildResultJson = ({ outcome }: JobResult, reporting?: ReportingContext): ResultJson =>
@@ -37,11 +40,23 @@ const buildCliReportOptions = ({ pods }: JobResult, reporting?: ReportingContext
   journal: [],
   pods,
   podLines: true,
+  actionUrl: MANUAL_BASE_URL,
 });
+
+/** Helps somebody on call, whose terminal is outside the app's repository, to find a rollout. */
+const suggestWhereToLook = (outcome: RunOutcome, program: string, command: string): string | null => {
+  if (!['status', 'abort', 'pause', 'resume', 'promote'].includes(command)) return null;
+  const listAll = `\`${program} status -A\` lists the rollouts of all namespaces`;
+  if ('searched' in outcome) return outcome.searched.namespace === '*' ? null : listAll;
+  const lacksDeployment =
+    outcome.kind === 'rejected' &&
+    outcome.findings.some(({ rule, where }) => rule === 'missing-input' && where === 'deployment');
+  return lacksDeployment ? `${listAll}. Then run \`${program} ${command} NAME -n NAMESPACE\`` : null;
+};
 
 /** Report sections that are collapsed in a pull request comment are printed only with `--verbose`. */
 export const formatTerminalReport = (
-  { name, options }: CliContext,
+  { name, options, run }: CliContext,
   runResult: JobResult,
   reporting?: ReportingContext,
 ): string => {
@@ -58,8 +73,10 @@ export const formatTerminalReport = (
     .map(({ title }) => title)
     .filter((title) => title !== null)
     .map((title) => inlineTextToPlain(title));
+  const hint = suggestWhereToLook(runResult.outcome, name, run.inputs.values['command'] ?? '');
+  if (hint !== null) return `${text}\n\n${hint}`;
   const canRepeat = runResult.outcome.kind !== 'finished';
-  return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(', ')}` : text;
+  return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(' · ')}` : text;
 };
 
 /**

@@ -36,7 +36,7 @@ const formatInputAsFlag = (code: string, name: string, value: string): string =>
   return `\`--${name} ${isShellWord ? value : `'${value.replaceAll("'", "'\\''")}'`}\``;
 };
 
-export const rewordMessageForCli = (text: string, programName: string): string => {
+const rewordProse = (text: string, programName: string): string => {
   let message = text
     .replace(new RegExp(`(?:a job with )?\`command: (${ALL_COMMANDS.join('|')})\``, 'g'), `\`${programName} $1\``)
     .replace(/`([a-z-]+): ([^`\n]+)`/g, formatInputAsFlag)
@@ -44,3 +44,11 @@ export const rewordMessageForCli = (text: string, programName: string): string =
   for (const [phrase, replacement] of TERMINAL_PHRASES) message = message.replace(phrase, replacement);
   return message;
 };
+
+const CODE_BLOCK_OR_LINE = /^(?<fence>`{3,})\w*\n[\s\S]*?\n\k<fence>$|^.+$/gm;
+
+/** Code blocks are left alone, because they quote pod logs and manifests. */
+export const rewordMessageForCli = (text: string, programName: string): string =>
+  text.replace(CODE_BLOCK_OR_LINE, (part, fence?: string) =>
+    fence === undefined ? rewordProse(part, programName) : part,
+  );

@@ -166,7 +166,7 @@ const rejectCommand = (
 
 const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
   const state = `No rollout of ${target.namespace}/${target.deployment} is in progress`;
-  return name === 'abort' ? `${state}. To undo a promoted release, run \`command: rollback\`` : state;
+  return name === 'abort' ? `${state}. If it was already promoted, undo it with \`command: rollback\`` : state;
 };
 
 /**
@@ -268,7 +268,7 @@ const APPLIED_COMMAND_TEXTS: Readonly<Record<CommandName, string>> = {
   pause: 'The rollout is paused, and its analysis continues',
   resume: 'The rollout continues',
   promote: 'The rollout skips its remaining steps, and promotes',
-  abort: 'The rollout is aborted, and returns all traffic to the old version',
+  abort: 'The rollout is aborted. All traffic returns to the old version',
 };
 
 const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {

@@ -113,10 +113,8 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
     return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
   if (harm.isLowerBound && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${requests} sent to the canary.`;
+  if (harm.failures > 0 && mayCountFailedProbes(rollout))
+    return inlineText`${boldText(inlineText`${failures} of ${requests} counted requests failed`)} on the canary. The metric also counts failed probes, for example while a pod shuts down.`;
   const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
-  const caveat =
-    harm.failures > 0 && mayCountFailedProbes(rollout)
-      ? ' Some may have been failed probes, which the metric cannot tell from users.'
-      : '';
-  return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${requests} sent to the canary.${caveat}`;
+  return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${requests} sent to the canary.`;
 };

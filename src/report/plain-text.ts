@@ -52,7 +52,17 @@ export const markdownToPlainText = (markdown: string): string => {
       flushTable();
       if (fence === null && fenceMarker !== undefined) fence = fenceMarker;
       else if (fence !== null && line === fence) fence = null;
-      else lines.push(fence === null ? stripInlineMarkdown(line.replace(/^#{3,4} /, '').replaceAll('`', '')) : line);
+      else
+        lines.push(
+          fence === null
+            ? stripInlineMarkdown(
+                line
+                  .replace(/^#{3,4} /, '')
+                  .replace(/^\* /, '- ')
+                  .replaceAll('`', ''),
+              )
+            : line,
+        );
     }
   }
   flushTable();

@@ -26,6 +26,17 @@ test(
   }),
 );
 
+test(
+  'status and abort point to `status -A` if they lack the namespace or the name',
+  withLaptopAndCluster({}, async (laptop) => {
+    const status = await laptop.run(['status']);
+    const abort = await laptop.run(['abort', '-n', 'shop']);
+
+    expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining('status -A') });
+    expect(abort).toMatchObject({ code: 2, stderr: expect.stringContaining('abort NAME -n') });
+  }),
+);
+
 test('run --help fits on two screens of 80x24, and --help-all has every input', () =>
   runOnLaptop({}, async (laptop) => {
     const short = await laptop.run(['run', '--help']);

@@ -23,6 +23,7 @@ test.each([
   'Stable has `strategy: Recreate`',
   'Use `preset: http`',
   'The Job migrate failed',
+  'Logs:\n```text\nthe job failed\n```',
 ])('leaves "%s" unchanged', (message) => {
   expect(rewordMessageForCli(message, 'canary-rollout')).toBe(message);
 });
