@@ -23,10 +23,10 @@ const LAZY_LIBRARIES = [
 ];
 
 /** Renders a module with the library's exports, which loads the library when one of them is first read. */
-const renderLazyModule = (libraryPath: string, exportNames: readonly string[]): string =>
+const renderLazyModule = (loadExpression: string, exportNames: readonly string[]): string =>
   `let library;
 for (const name of ${JSON.stringify(exportNames.toSorted())})
-  Object.defineProperty(exports, name, { enumerable: true, get: () => (library ??= require('${libraryPath}'))[name] });
+  Object.defineProperty(exports, name, { enumerable: true, get: () => (library ??= ${loadExpression})[name] });
 `;
 
 export const bundleCli = async (entry: string, folder: string): Promise<void> => {
@@ -58,7 +58,11 @@ export const bundleCli = async (entry: string, folder: string): Promise<void> =>
   const requireFromBundle = createRequire(join(folder, 'index.js'));
   for (const name of libraryEntries.keys()) {
     const libraryPath = `./libraries/${name}.js`;
-    const exportNames = Object.keys(requireFromBundle(libraryPath));
-    writeFileSync(join(folder, `lazy-${name}.js`), renderLazyModule(libraryPath, exportNames));
+    const library = requireFromBundle(libraryPath);
+    // Rolldown puts all exports of a CommonJS library under `default`.
+    const isCommonJs = Object.keys(library).join() === 'default';
+    const loadExpression = `require('${libraryPath}')${isCommonJs ? '.default' : ''}`;
+    const exportNames = Object.keys(isCommonJs ? library.default : library);
+    writeFileSync(join(folder, `lazy-${name}.js`), renderLazyModule(loadExpression, exportNames));
   }
 };
