@@ -50,6 +50,11 @@ export const signalsSchema = z.object({
    */
   scrapes: z.enum(['counted', 'not-counted', 'maybe']),
   /**
+   * Prometheus's scrape interval. It is set if the pods are also scraped directly, at an endpoint that does not count
+   * those scrapes. Only one request in each such interval is then subtracted, instead of one for each reading.
+   */
+  countedScrapeMs: z.number().positive().exactOptional(),
+  /**
    * Stable's usual ratio of failed requests before the rollout: the higher of the ratios over its whole history and
    * over the last two minutes. For a latency metric, it is the ratio of slow requests at each analysed histogram bucket
    * boundary. The list is empty if there was no earlier data.

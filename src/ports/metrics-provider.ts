@@ -29,7 +29,7 @@ export interface MetricsProvider {
    * are scraped in addition to being queried from Prometheus. Resolves to null if no query reads Prometheus counters or
    * histograms, or if the inputs configure scraping or turn it off.
    */
-  readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrape | null>;
+  readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrapeTrial | null>;
   /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
   readonly describeMissingInputs?: (metrics: readonly Pick<BoundQuery, 'endpoint'>[]) => string | null;
   /**
@@ -56,4 +56,9 @@ export interface ProviderCheckResult {
   readonly counterIntervalMs?: Ms;
   /** The minimum time between two polls of the provider's counters. */
   readonly paceMs: Ms;
+}
+
+export interface DirectScrapeTrial extends DirectScrape {
+  /** The directly scraped metrics whose counters were seen to ignore a scrape. A busy app is not tested for that. */
+  readonly uncounted: readonly string[];
 }

@@ -5,6 +5,7 @@ import { listRequestSeries } from '../analysis/counting/new-series.ts';
 import {
   areRouteLabelsPaths,
   detectRouteLabels,
+  hasMetricsPathLabel,
   isProbeRoute,
   OTHER_ROUTES,
   readRouteFromLabels,
@@ -118,6 +119,29 @@ export const withDetectedLabelsAndProbes = (
     signals: areProbesSeparable
       ? signalsWithProbes
       : { ...signalsWithProbes, scrapes: detectWhetherScrapesAreCounted(usableHistory, signalsWithProbes) },
+  };
+};
+
+/**
+ * Refines how scrapes are subtracted from a metric without route labels. Another metric's series can show that the app
+ * counts them, as podinfo's histogram does with `path="metrics"`. `prometheusScrapeMs` is given if the app ignores the
+ * direct scrapes.
+ */
+export const withCountedScrapes = (
+  metric: EvidenceSpec,
+  histories: readonly Sample[],
+  prometheusScrapeMs: Ms | null,
+): EvidenceSpec => {
+  const { signals } = metric;
+  if (signals === undefined || signals.podLabel === null) return metric;
+  const hasScrapeSeries = histories
+    .flatMap(listRequestSeries)
+    .some(({ id }) => hasMetricsPathLabel(parseSeriesLabels(id)));
+  const scrapes = hasScrapeSeries && signals.routeLabels.length === 0 ? 'counted' : signals.scrapes;
+  if (scrapes === 'not-counted') return metric;
+  return {
+    ...metric,
+    signals: { ...signals, scrapes, ...(prometheusScrapeMs && { countedScrapeMs: prometheusScrapeMs }) },
   };
 };
 

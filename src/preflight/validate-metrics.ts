@@ -33,7 +33,7 @@ import {
 } from './calibrate-metrics.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 import { detectMetricsGaps } from './preset-gaps.ts';
-import { withDetectedLabelsAndProbes } from './preset-signals.ts';
+import { withCountedScrapes, withDetectedLabelsAndProbes } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
 import { confirmSuspectQueries } from './suspect-queries.ts';
 
@@ -152,7 +152,14 @@ const validateMetricsOnce = async (
   ]);
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
-    .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes));
+    .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes))
+    .map((metric) =>
+      withCountedScrapes(
+        metric,
+        stableSamples.history,
+        ahead?.uncounted.includes(metric.name) ? scrapeIntervalMs : null,
+      ),
+    );
   const userSamples = withoutProbeTraffic(stableSamples, comparativeMetrics);
   const calibration = calibrateMetrics(comparativeMetrics, userSamples, canaryPods, hasStickySessions(target));
   const selectorProblems = comparativeMetrics.flatMap((metric) =>
@@ -172,7 +179,7 @@ const validateMetricsOnce = async (
     ...result,
     ...calibration,
     metrics: result.metrics.map((metric) => calibration.metrics.find(({ name }) => name === metric.name) ?? metric),
-    ahead: ahead ?? undefined,
+    ahead: ahead ? { metrics: ahead.metrics, how: ahead.how } : undefined,
     findings: [
       ...findings,
       ...calibration.findings,

@@ -174,6 +174,14 @@ const subtractSmokeTestRequests = (
   return rest;
 };
 
+/** Among frequent direct scrapes, Prometheus's scrape is one more request with a fixed period. */
+const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
+  const { countedScrapeMs, scrapes, probes } = signals;
+  if (countedScrapeMs === undefined || scrapes === 'not-counted') return signals;
+  const scrape = { route: null, everyMs: countedScrapeMs, isStartup: false };
+  return { ...signals, scrapes: 'not-counted', probes: [...probes, scrape] };
+};
+
 /**
  * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
  * requests remain.
@@ -185,8 +193,9 @@ export const withoutProbeRequests = (
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null) return { readings, cursors };
   const memory: PollMemory = { ...cursors };
+  const periodicSignals = withPrometheusScrapeAsProbe(signals);
   const userReadings = readings.map((reading) => {
-    const rest = subtractProbesAndScrapes(reading, memory, arm, signals);
+    const rest = subtractProbesAndScrapes(reading, memory, arm, periodicSignals);
     return checks === undefined ? rest : subtractSmokeTestRequests(rest, memory, checks, signals);
   });
   return { readings: userReadings, cursors: memory };

@@ -32,6 +32,10 @@ export const detectRouteLabels = (series: readonly Labels[]): readonly string[] 
   return NAME_LABELS.find((names) => series.some((labels) => names.every((name) => labels.has(name)))) ?? [];
 };
 
+/** `endpoint` is left out, because the Prometheus Operator sets it to the port's name, which is often `metrics`. */
+export const hasMetricsPathLabel = (labels: Labels): boolean =>
+  PATH_LABELS.some((name) => name !== 'endpoint' && /^\/?metrics$/.test(labels.get(name) ?? ''));
+
 export const areRouteLabelsPaths = (routeLabels: readonly string[]): boolean =>
   PATH_LABELS.includes(routeLabels[0] ?? '');
 

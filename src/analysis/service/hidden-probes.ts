@@ -4,11 +4,11 @@
 
 import type { Sample } from '../../model/sample.ts';
 import type { CountedProbe, Signals } from '../../model/signals.ts';
-import type { Ms } from '../../util/units.ts';
 import { isHealthRoute, isProbeRoute } from '../counting/routes.ts';
 import type { PodInterval } from './history.ts';
 import {
   doRequestsAlwaysCoverProbes,
+  IDLE_WINDOW_MS,
   listScrapeIntervalsForRoute,
   mergeIntervalsIntoWindows,
   withoutStartupProbes,
@@ -16,8 +16,6 @@ import {
 
 type ProbeSchedule = Pick<CountedProbe, 'everyMs' | 'isStartup'>;
 
-/** A little less than a minute, so that four scrapes of 15 s make one window even if the last is early. */
-const WINDOW_MS: Ms = 55_000;
 const MIN_WINDOWS = 3;
 /** A window's requests can differ from its expected probes by this much, because a probe may fall on either side. */
 const MAX_COUNT_DEVIATION = 1.5;
@@ -43,7 +41,7 @@ const selectProbesThatExplainRequests = (
   candidates: readonly CountedProbe[],
   perScrapeOptions: readonly number[],
 ): readonly CountedProbe[] => {
-  const windows = mergeIntervalsIntoWindows(intervals, WINDOW_MS);
+  const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
   if (windows.length < MIN_WINDOWS) return [];
   let best: readonly CountedProbe[] = [];
   let mostExplained = windows.length / 2;

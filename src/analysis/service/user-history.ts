@@ -22,6 +22,10 @@ const MAX_SHORT_WINDOW_SHARE = 0.01;
  */
 const BUSY_REQUESTS_PER_SCRAPE = 10;
 
+/** A little less than a minute, so that four scrapes of 15 s make one window even if the last is early. */
+export const IDLE_WINDOW_MS: Ms = 55_000;
+const MIN_IDLE_WINDOW_SHARE = 0.25;
+
 const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries => ({
   ...series,
   points: series.points.map(([at]) => [at, 0]),
@@ -114,12 +118,19 @@ export const selectProbesCountedByApp = (
 export const detectWhetherScrapesAreCounted = (history: Sample | null, signals: Signals): Signals['scrapes'] => {
   const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, null);
   if (intervals.length === 0) return 'maybe';
-  const estimateProbeCount = ({ from, to }: PodInterval): number =>
-    withoutStartupProbes(signals.probes).reduce((sum, { everyMs }) => sum + (to - from) / everyMs, 0);
+  const estimateProbeCount = (ms: Ms): number =>
+    withoutStartupProbes(signals.probes).reduce((sum, { everyMs }) => sum + ms / everyMs, 0);
   const nonProbeRequestsPerScrape =
-    intervals.reduce((sum, interval) => sum + interval.requests - estimateProbeCount(interval), 0) / intervals.length;
+    intervals.reduce((sum, { from, to, requests }) => sum + requests - estimateProbeCount(to - from), 0) /
+    intervals.length;
   const areScrapesInfrequent = intervals.every(({ from, to }) => to - from >= 5_000);
+  // One burst, such as a few requests by hand, spoils the mean, but leaves the other windows with nothing but scrapes.
+  const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
+  const idleWindows = windows.filter(
+    ({ ms, scrapes, requests }) => Math.abs(requests - estimateProbeCount(ms) - scrapes) < 1,
+  );
   const isClear =
+    idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length ||
     Math.abs(nonProbeRequestsPerScrape - 1) < 0.1 ||
     (nonProbeRequestsPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent);
   return isClear && doRequestsAlwaysCoverProbes(intervals, signals.probes, 1) ? 'counted' : 'not-counted';

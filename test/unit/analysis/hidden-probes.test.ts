@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
+import type { EvidenceSpec } from '../../../src/analysis/comparison/scored-metric.ts';
 import { inferHiddenProbes } from '../../../src/analysis/service/hidden-probes.ts';
+import { detectWhetherScrapesAreCounted } from '../../../src/analysis/service/user-history.ts';
 import type { Sample } from '../../../src/model/sample.ts';
 import type { Signals } from '../../../src/model/signals.ts';
+import { withCountedScrapes } from '../../../src/preflight/preset-signals.ts';
 import { createRandomStream } from '../../sandbox/random.ts';
 
 const SIGNALS: Signals = {
@@ -53,3 +56,27 @@ test.each([15, 30])(
 );
 
 test('infers no probe without history', () => expect(inferHiddenProbes(null, SIGNALS, [], TWO_PROBES)).toEqual([]));
+
+test.each([
+  ['counted', { perScrape: 1, burst: 30 }],
+  ['counted', { perScrape: 1, rps: 0.01 }],
+  ['not-counted', { burst: 30 }],
+  ['not-counted', { rps: 0.07 }],
+])('takes scrapes as %s, given %o', (expected, history) => {
+  const signals = { ...SIGNALS, probes: TWO_PROBES.map((probe) => ({ ...probe, route: null })) };
+
+  expect(detectWhetherScrapesAreCounted(buildHistory({ probes: 2, ...history }), signals)).toBe(expected);
+});
+
+test.each([
+  ['path', { scrapes: 'counted', countedScrapeMs: 15_000 }],
+  ['endpoint', { scrapes: 'not-counted' }],
+])('a series with %s="metrics" gives the other metrics %o', (label, expected) => {
+  const requests = [{ id: JSON.stringify([[label, 'metrics']]), pod: 'a', points: [] }];
+  const history: Sample = { metric: 'other', arm: 'stable', kind: 'counters', requests, failures: [] };
+
+  expect(withCountedScrapes({ signals: SIGNALS } as EvidenceSpec, [history], 15_000).signals).toEqual({
+    ...SIGNALS,
+    ...expected,
+  });
+});

@@ -67,6 +67,20 @@ describe('subtraction of probe requests without a path label', () => {
     ).toEqual([5, 4, 5]);
   });
 
+  test("subtracts only Prometheus's scrapes if the app does not count the direct ones", () => {
+    const signals = { ...SIGNALS, probes: [], scrapes: 'counted', countedScrapeMs: 15_000 };
+    const everySecond = buildReadings(Array(60).fill([1])).map((reading, index) => ({
+      ...reading,
+      from: index * 1_000,
+      to: (index + 1) * 1_000,
+    }));
+
+    const userReadings = countUserRequests(everySecond, { signals }).filter(([requestCount]) => requestCount === 1);
+
+    // Four scrapes fall into the minute, and one is allowed for the time before it.
+    expect(userReadings).toHaveLength(55);
+  });
+
   test('subtracts scrape requests until a reading shows that the app does not count them', () => {
     const signals = { ...SIGNALS, probes: [], scrapes: 'maybe' };
 

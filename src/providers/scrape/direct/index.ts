@@ -51,7 +51,7 @@ export const withDirectScrape = (
     const stableQueries = queries.filter(isPrometheusCounterQuery).filter(({ arm }) => arm === 'stable');
     if (stableQueries.length === 0) return null;
     hasTriedDirectScrape = true;
-    const { metrics, how, scraper } = await chooseDirectScrapeMetrics(
+    const { metrics, uncounted, how, scraper } = await chooseDirectScrapeMetrics(
       provider,
       stableQueries,
       options,
@@ -64,7 +64,7 @@ export const withDirectScrape = (
           ? provider
           : withMissingLabelDetection(combinePrometheusAndScrapes(provider, scraper, options)),
     };
-    return { metrics, how };
+    return { metrics, uncounted, how };
   };
   return {
     ...provider,

@@ -5,7 +5,7 @@ import type { Sample, Series } from '../../../model/sample.ts';
 import { parseSeriesLabels } from '../../../model/sample.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { Cluster } from '../../../ports/cluster.ts';
-import type { MetricsProvider } from '../../../ports/metrics-provider.ts';
+import type { DirectScrapeTrial, MetricsProvider } from '../../../ports/metrics-provider.ts';
 import type { Ms } from '../../../util/units.ts';
 import type { CounterQuery } from '../counters.ts';
 import { createCachingSelectorCompiler, createScrapedCounterTracker } from '../counters.ts';
@@ -30,9 +30,7 @@ export interface DirectScrapeOptions {
  * The metrics that are scraped directly from the pods. `how` describes the endpoint, or the reason why no metric is
  * scraped.
  */
-interface DirectScrapeChoice {
-  readonly metrics: readonly string[];
-  readonly how: string;
+interface DirectScrapeChoice extends DirectScrapeTrial {
   readonly scraper: MetricsProvider | null;
 }
 
@@ -42,7 +40,7 @@ interface DirectScrapeChoice {
  */
 const MIN_ROUND_INTERVAL_MS: Ms = 200;
 
-const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], how, scraper: null });
+const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], uncounted: [], how, scraper: null });
 
 /**
  * Chooses the metrics to scrape directly from the pods, by trying stable's queries. If there is any doubt, a metric is
@@ -95,6 +93,7 @@ const orderEndpointsForTrial = (
   endpoints: readonly MetricsEndpointCandidate[],
   stored: readonly Sample[],
 ): readonly MetricsEndpointCandidate[] => {
+  if (stored.some(isBusy)) return endpoints;
   const series = stored.filter(isCounterSample).flatMap(listRequestCountSeries);
   const labelValues = new Set(series.flatMap(({ id }) => [...parseSeriesLabels(id).values()]));
   const seemsCounted = ({ declaredBy, endpoint: { path } }: MetricsEndpointCandidate): boolean =>
@@ -140,6 +139,7 @@ const probeMetricsEndpoint = async (
   if (metrics.length === 0) return declineDirectScrape(`${how} ${objections[0]}`);
   return {
     metrics,
+    uncounted: metrics.filter((name) => !stored.some((sample) => sample.metric === name && isBusy(sample))),
     how,
     scraper: createAppPodScraper({ ...proxyOnlyOptions, spec, roundMs: MIN_ROUND_INTERVAL_MS }),
   };
@@ -166,6 +166,9 @@ const hasHighRequestRate = (series: readonly Series[]): boolean =>
     BUSY_REQUESTS_PER_SECOND.perPod * new Set(series.map(({ pod }) => pod)).size,
   );
 
+const isBusy = (sample: Sample): boolean =>
+  isCounterSample(sample) && hasHighRequestRate(listRequestCountSeries(sample));
+
 /**
  * True if direct scrapes could be mistaken for user requests. Many apps count a request to their metrics endpoint like
  * any other. With little traffic, the canary would then appear to exceed its weight, and to have enough requests when
@@ -179,7 +182,7 @@ const canScrapesSkewRequestCount = async (
 ): Promise<boolean> => {
   const series = listRequestCountSeries(stored);
   if (series.some(({ id }) => [...parseSeriesLabels(id).values()].includes(endpoint.path))) return true;
-  if (hasHighRequestRate(series)) return false;
+  if (isBusy(stored)) return false;
   const counters = createScrapedCounterTracker(createCachingSelectorCompiler());
   let previousCount: number | null = null;
   for (let at = 0; at < MAX_PROBE_SCRAPES; at += 1) {
