@@ -12,6 +12,7 @@ import { asString } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import type { CliContext } from './subcommand.ts';
 import {
+  describeStepTargets,
   describeTakenInputs,
   hasWorkflowExpression,
   listConfiguredDeployments,
@@ -35,18 +36,35 @@ export const findCiVariable = (environment: EnvironmentVariables): string | unde
   CI_VARIABLES.find((name) => environment[name]);
 
 /** Lists the steps that agree with the flags, and with the config file that the command reads. */
-const listMatchingSteps = (workspace: string, values: InputValues): readonly ReleaseStep[] => {
+export const listMatchingSteps = (workspace: string, values: InputValues): readonly ReleaseStep[] => {
   const names = listConfiguredDeployments(workspace, values);
-  return listReleaseSteps(workspace).filter(({ inputs, deployments }) => {
+  const candidates = listReleaseSteps(workspace).filter(({ inputs }) => {
     const differs = (name: string): boolean => {
       const stepValue = inputs[name];
       return (
         name in values && stepValue !== undefined && !hasWorkflowExpression(stepValue) && stepValue !== values[name]
       );
     };
-    if (['namespace', 'config', 'environment'].some(differs)) return false;
-    return deployments.length === 0 || names.every((name) => deployments.includes(name));
+    return !['namespace', 'config', 'environment'].some(differs);
   });
+  return candidates.filter(
+    ({ deployments }) => deployments.length === 0 || names.every((name) => deployments.includes(name)),
+  );
+};
+
+/** Warns if a command would miss the Deployments of a workflow, because of a typo or of a second app. */
+const warnOfOtherApps = ({ run, workspace }: CommandContext, matching: readonly ReleaseStep[]): void => {
+  const { values } = run.inputs;
+  const names = listConfiguredDeployments(workspace, values);
+  const others = listReleaseSteps(workspace).filter(
+    ({ deployments }) => deployments.length > 0 && !deployments.some((name) => names.includes(name)),
+  );
+  if (names.length === 0 || others.length === 0 || 'config' in values) return;
+  if ('deployment' in values) {
+    if (matching.length === 0 && !('namespace' in values))
+      run.log.warning(`No workflow here releases ${names.join(', ')}. They release ${describeStepTargets(others)}`);
+  } else if (['status', 'history', 'abort', 'pause'].includes(values['command'] ?? ''))
+    run.log.warning(`This covers only ${names.join(', ')}. For ${describeStepTargets(others)}, add its name`);
 };
 
 const findSharedInput = (steps: readonly ReleaseStep[], name: string): string | undefined => {
@@ -182,6 +200,7 @@ export const withRepositoryDefaults = async (cli: CommandContext): Promise<Resul
   if (ciVariable !== undefined || COMMANDS_WITHOUT_DEFAULTS.includes(command)) return ok(run);
   if (FILE_INPUTS.includes(versionInput ?? '') || values['namespace'] === '*') return ok(run);
   const steps = listMatchingSteps(workspace, values);
+  warnOfOtherApps(cli, steps);
   if (steps.length === 0) return ok(run);
   const targetRun = await withTargetDefaults(cli, steps);
   if (versionInput !== undefined || !['plan', 'run', 'rbac'].includes(command)) return ok(targetRun);

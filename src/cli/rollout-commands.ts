@@ -117,6 +117,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     summary: 'Release the previous version again',
     details: 'For a release that is already promoted. Use `abort` for an open rollout.',
     inputs: [...TARGET_INPUTS, 'helm', 'apply', 'skip-analysis', ...ANALYSIS_INPUTS],
+    options: [new Option('-y, --yes', 'Has no effect, because `rollback` never asks.')],
     examples: [['Undo the last release', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({

@@ -10,9 +10,12 @@ import { listScriptCommands, parseImageEdits, writeManifestsWithTag } from './in
 import { withInputValues } from './invocation.ts';
 import type { CliContext } from './subcommand.ts';
 import {
+  describeStepTargets,
   describeTakenInputs,
   hasCommitSha,
   hasWorkflowExpression,
+  listConfiguredDeployments,
+  listReleaseSteps,
   type ReleaseStep,
   replaceCommitSha,
   replaceWorkflowExpressions,
@@ -77,6 +80,15 @@ const withStepInputs = (
   return ok(withInputValues(run, defaults));
 };
 
+const explainMissingStep = ({ inputs: { values } }: Invocation, workspace: string): string => {
+  const steps = listReleaseSteps(workspace);
+  const otherFlags = 'use --image, --helm or --apply';
+  if (steps.length === 0) return `--tag needs a release step in .github/workflows. Run \`init\`, or ${otherFlags}`;
+  const names = listConfiguredDeployments(workspace, values).join(', ') || 'a Deployment';
+  const where = 'namespace' in values ? ` in namespace ${values['namespace']}` : '';
+  return `--tag found no step that releases ${names}${where}. The workflows release ${describeStepTargets(steps)}. Name one of those, or ${otherFlags}`;
+};
+
 export const withWorkflowRelease = (
   { run, workspace }: CommandContext,
   steps: readonly ReleaseStep[],
@@ -84,10 +96,7 @@ export const withWorkflowRelease = (
 ): Result<Invocation, string> => {
   const [step] = steps;
   if (!IMAGE_TAG.test(tag)) return problem('--tag takes an image tag such as 1.4.2, without the repository');
-  if (step === undefined)
-    return problem(
-      '--tag needs a release step for this Deployment and namespace in .github/workflows. Run `init`, or use --image, --helm or --apply',
-    );
+  if (step === undefined) return problem(explainMissingStep(run, workspace));
   if (steps.length > 1) {
     const paths = [...new Set(steps.map(({ path }) => path))].join(', ');
     return problem(`Found ${steps.length} release steps in ${paths}. Name the Deployment, or add -n or --environment`);

@@ -91,3 +91,12 @@ export const describeTakenInputs = (path: string, inputs: ReleaseStep['inputs'])
   );
   return `From ${path}: ${taken.join(', ')}`;
 };
+
+/** Returns a text such as `web, api in shop; cart in carts`. */
+export const describeStepTargets = (steps: readonly ReleaseStep[]): string => {
+  const targets = steps.map(({ deployments, inputs: { namespace }, path }) => {
+    const names = deployments.join(', ') || `the Deployment of ${path}`;
+    return namespace === undefined ? names : `${names} in ${namespace}`;
+  });
+  return [...new Set(targets)].join('; ');
+};

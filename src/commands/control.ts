@@ -166,7 +166,8 @@ const rejectCommand = (
 
 const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
   const state = `No rollout of ${target.namespace}/${target.deployment} is in progress`;
-  return name === 'abort' ? `${state}. If it was already promoted, undo it with \`command: rollback\`` : state;
+  const advice = 'Check the name and the namespace. If the release is already promoted, `command: rollback` undoes it';
+  return name === 'abort' ? `${state}. ${advice}` : state;
 };
 
 /**

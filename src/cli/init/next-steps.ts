@@ -1,13 +1,8 @@
 // Formats the guesses and the commands that `init` prints at the end.
 import { join, relative } from 'node:path';
-import { findCiVariable } from '../repository-defaults.ts';
+import { findCiVariable, listMatchingSteps } from '../repository-defaults.ts';
 import type { CliContext } from '../subcommand.ts';
-import {
-  hasWorkflowExpression,
-  listReleaseSteps,
-  replaceCommitSha,
-  replaceWorkflowExpressions,
-} from '../workflow-steps.ts';
+import { hasWorkflowExpression, replaceCommitSha, replaceWorkflowExpressions } from '../workflow-steps.ts';
 import type { CloudLogin } from './cloud-login.ts';
 import { getRbacFilePath, type InitInputValues, listRepositorySecretNames, listWorkflowOnlyInputs } from './files.ts';
 import { formatGetTokenCommand } from './kubeconfig.ts';
@@ -69,7 +64,7 @@ const listCheckFlags = (cli: CliContext, { values, setup, pinnedTag }: InitSumma
     findCiVariable(cli.run.environment) === undefined &&
     !hasWorkflowExpression(replaceCommitSha(helm, tag)) &&
     !helm.includes('--post-renderer') &&
-    listReleaseSteps(cli.workspace).length === 1;
+    listMatchingSteps(cli.workspace, config === undefined ? {} : { config }).length === 1;
   for (const name of [...listWorkflowOnlyInputs(values), ...Object.keys(setup.inputs)]) {
     const text = replaceCommitSha(values[name] ?? '', tag);
     if (canUseTag && !hasWorkflowExpression(text)) continue;

@@ -176,7 +176,7 @@ const describeHelmOwnership = (owner: ManagingTool): string =>
  * rollback, when that tag was rejected.
  */
 const HELM_ADVICE =
-  'Release the chart instead, with your `helm upgrade` and its `image.tag` in `helm` (docs/guides/helm.md). `canary-rollout init` writes that workflow.';
+  'Release the chart instead, with your `helm upgrade` and its `image.tag` in `helm` (docs/guides/helm.md). `canary-rollout init` writes that workflow, and `--tag` uses it from a terminal.';
 
 // --- Ownership of the canary, the routes and the autoscaler ---
 

@@ -178,6 +178,23 @@ describe('init for manifests', () => {
     }),
   );
 
+  test(
+    "the check for a repository's second app also plans a new tag",
+    inEmptyCluster(async (shop) => {
+      const [web, cart] = [buildRoutedService('web', '1'), buildRoutedService('cart', '1')];
+      shop.cluster.apply([...web, ...cart]);
+      const { init } = openInitRepository(shop, {
+        'web.yaml': formatManifests(web),
+        'cart.yaml': formatManifests(cart),
+      });
+      await init({ deployment: 'web', apply: 'web.yaml' });
+
+      const { output } = await init({ deployment: 'cart', apply: 'cart.yaml', config: '.github/cart.yml' });
+
+      expect(output).toMatch(/plan --tag \S+ --config \S+cart\.yml/);
+    }),
+  );
+
   const buildApp = (tag: string, replicas: number) => buildRoutedService('web', tag, { spec: { replicas } });
 
   test(

@@ -114,6 +114,20 @@ describe('the namespace from the workflow', () => {
     expect(await resolveInputs('rollback', { files, flags })).toMatchObject(inputs);
   });
 
+  test.each([
+    [{}, ['cart in carts']],
+    [{ deployment: 'wep' }, ['web in shop']],
+    [{ deployment: 'cart' }, []],
+  ])('with two apps, `status` with %j warns about %j', async (flags, targets) => {
+    const workflow = buildWorkflow({ namespace: 'carts', config: 'cart.yml' });
+    const files = { '.github/workflows/cart.yml': workflow, 'cart.yml': 'deployment: cart' };
+    const warnings: string[] = [];
+
+    await resolveInputs('status', { files, flags, warnings });
+
+    expect(warnings).toEqual(targets.map((target) => expect.stringContaining(target)));
+  });
+
   test('a release or a rollback stays in the namespace that the context names, and `abort` does not', async () => {
     const staging = { contextNamespace: 'staging' };
 
