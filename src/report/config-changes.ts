@@ -16,15 +16,15 @@ const MAX_SUMMARY_LENGTH = 32;
 const isChecksumAnnotation = (key: string): boolean => key.startsWith('annotations[checksum/');
 
 /** Returns a text such as `config: LOG_LEVEL, timeout +3`. */
-export const summariseConfigChanges = ({ listed, omitted }: ConfigChanges): InlineText => {
+export const summariseConfigChanges = ({ listed, omitted }: ConfigChanges, isRollback: boolean): InlineText => {
   const allKeys = [...new Set(listed.map(({ key }) => key))];
-  if (allKeys.length === 0) return inlineText`changed config`;
+  if (allKeys.length === 0) return inlineText`${isRollback ? 'restored' : 'changed'} config`;
   const keys = allKeys.every(isChecksumAnnotation) ? allKeys : allKeys.filter((key) => !isChecksumAnnotation(key));
   const shown = keys
     .filter((_key, index) => index === 0 || keys.slice(0, index + 1).join(', ').length <= MAX_SUMMARY_LENGTH)
     .map((key) => inlineCode(truncateWithEllipsis(key, MAX_SUMMARY_LENGTH)));
   const moreCount = keys.length - shown.length + omitted;
-  return inlineText`config: ${joinInlineText(shown, ', ')}${moreCount === 0 ? '' : ` +${moreCount}`}`;
+  return inlineText`${isRollback ? 'restored config' : 'config'}: ${joinInlineText(shown, ', ')}${moreCount === 0 ? '' : ` +${moreCount}`}`;
 };
 
 interface PlannedRelease {

@@ -22,6 +22,8 @@ const findBlindSpot = ({ plan, foresight }: PlanDetails): string | null => {
     if (decidingMetrics.length === 0) return `${undetected}: every metric is a dry run`;
     if (decidingMetrics.every(({ kind }) => kind === 'latency')) return `${undetected}: no metric counts errors`;
   }
+  const hasOnlyLogs = plan.metrics.length === 0 && plan.load === undefined && !hasChecks;
+  if (hasOnlyLogs && plan.target.service !== null) return 'it detects failed requests only if the app logs them';
   return findForecastBlindSpot(plan, foresight);
 };
 

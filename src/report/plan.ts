@@ -30,6 +30,7 @@ import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdo
 import { describePlannedLoad } from './load.ts';
 import { describePlannedLogsCheck } from './logs.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
+import { selectRiskiestPlan } from './plan-headline.ts';
 import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-diagnostics.ts';
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
@@ -173,6 +174,7 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
     members ? buildGroupPlanSection(details) : buildReportSection(null, [renderPlanNameAndVersionsLine(plan)]),
     ...buildFindingSections(details.findings),
     buildReportSection(null, [facts.filter(Boolean).join('\n')]),
+    members ? buildRiskiestForecastSection(details) : null,
     ...(members?.map(buildMemberPlanSection) ?? buildCanaryPlanSections(details)),
     ...buildRbacSections({ role: details.role, watchdogRole: watchdogRoles.join('---\n') || null }),
   ].filter((section) => section !== null);
@@ -188,6 +190,14 @@ const describeWhatIsNotChecked = (details: PlanDetails): InlineText =>
   (details.members ?? [details]).some(({ plan }) => hasNewImage(plan))
     ? inlineText`Not checked: whether the image exists and its pods start`
     : inlineText`Not checked: whether the new pods start`;
+
+/** The plans of several Deployments are collapsed, so the forecast that the headline warns of is shown apart. */
+const buildRiskiestForecastSection = (details: PlanDetails): ReportSection | null => {
+  const { plan, foresight } = selectRiskiestPlan(details);
+  const visible = buildForecastSections(plan, foresight).find((section) => section?.title === null);
+  const name = inlineTextToMarkdown(inlineText`${plan.target.deployment}`);
+  return visible ? buildReportSection(null, [`${name}: ${visible.body}`]) : null;
+};
 
 const buildMemberPlanSection = (member: PlanDetails): ReportSection | null =>
   buildReportSection(inlineText`Plan for ${member.plan.target.deployment}`, [

@@ -77,7 +77,7 @@ export const formatOldAndNewVersion = (plan: Plan): VersionLabels => {
   const isRollback = target.template !== null && target.manifest === undefined;
   return {
     from: inlineText`${version} (${isRollback ? 'newer' : 'old'} config)`,
-    to: inlineText`${version} (${summariseConfigChanges(configChanges)})`,
+    to: inlineText`${version} (${summariseConfigChanges(configChanges, isRollback)})`,
   };
 };
 

@@ -312,3 +312,14 @@ describe('the forecast in a plan report', () => {
     expect(buildResultOutput(buildPlannedOutcome(null)).foresight).toBeNull();
   });
 });
+
+test('a plan of several Deployments shows a forecast uncollapsed only if the headline warns of it', () => {
+  const renderVisiblePart = (rolledBack: number) => {
+    const outcome = buildPlannedOutcome(buildForecast({ placebo: { ...cleanBacktest, rolledBack } }));
+    const details = { ...outcome.details, members: [outcome.details] };
+    return renderPullRequestComment({ ...outcome, details }, RENDER_OPTIONS).split('<details>')[0];
+  };
+
+  expect(renderVisiblePart(40)).toContain('40 of 144');
+  expect(renderVisiblePart(0)).not.toContain('of 144');
+});

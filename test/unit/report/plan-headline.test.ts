@@ -73,3 +73,13 @@ test('the plan headline counts the same warning about two metrics once', () => {
 test('the plan headline stays green with a short `progressDeadlineSeconds`', () => {
   expect(renderPlanHeadline([createFinding('progress-deadline-short', '', '')])).toMatch(/^🟢/);
 });
+
+test.each([
+  ['checkout', '⚠️'],
+  [null, '🟢'],
+])('a plan with only `preset: logs` and the Service %s starts with %s', (service, icon) => {
+  const judgement = { ...PLAN.judgement, logs: { dryRun: false } } as Plan['judgement'];
+  const plan = { ...PLAN, metrics: [], judgement, target: { ...PLAN.target, service } };
+
+  expect(renderPlanHeadline([], plan).startsWith(icon)).toBe(true);
+});

@@ -54,6 +54,14 @@ describe('describeReleasedVersion', () => {
     expect(describeReleasedVersion(buildTestPlan({ configChanges: buildChanges(['LEVEL']) }))).toBe('1.4.2');
   });
 
+  test('tells the rollback of a config change from that change', () => {
+    const plan = buildTestPlan({ fromImages: target.images, configChanges: buildChanges(['LEVEL']) });
+
+    expect(describeReleasedVersion({ ...plan, target: { ...target, template: {} } })).toBe(
+      '1.4.2 (restored config: LEVEL)',
+    );
+  });
+
   test('names the running tag with a digest by the tag and the start of the digest', () => {
     const images = target.images.map((entry) => ({ ...entry, image: `${entry.image}@sha256:${'ab'.repeat(32)}` }));
     const plan = buildTestPlan({ fromImages: target.images, target: { ...target, images } });
