@@ -156,7 +156,8 @@ export const createStoredObject = (
   created.apiVersion = listGroupVersions(resource)[0] ?? created.apiVersion;
   created.metadata = {
     ...metadata,
-    uid: randomUUID(),
+    // Events arrive beside the rollout. A random uid would shift the seeded pod names, and with them the scrape times.
+    uid: resource.kind === 'Event' ? `event-${namespace}-${name}` : randomUUID(),
     ...(resource.generation !== 'none' && { generation: 1 }),
     creationTimestamp: formatCurrentTimestamp(),
   };
