@@ -15,8 +15,8 @@ __webpack_require__.d(__webpack_exports__, {
 
 // EXTERNAL MODULE: external "node:path"
 var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/config/read.js + 52 modules
-var read = __webpack_require__(86214);
+// EXTERNAL MODULE: ./lib/config/read.js + 53 modules
+var read = __webpack_require__(67125);
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/config/text/tree.js
@@ -2598,8 +2598,8 @@ const readMigrationSourcesFromCluster = async (cluster, namespace, routeKinds, s
     };
 };
 
-// EXTERNAL MODULE: ./lib/kube/objects/selecting.js
-var selecting = __webpack_require__(38602);
+// EXTERNAL MODULE: ./lib/workloads/deployment/read/shape.js
+var read_shape = __webpack_require__(16908);
 ;// CONCATENATED MODULE: ./lib/migrate/argo/analysis-templates.js
 // Collects the metrics of a Rollout's AnalysisTemplates, and substitutes the analysis arguments into them.
 
@@ -3628,7 +3628,7 @@ const getArgoStrategyField = (spec) => getSubfield(spec, 'strategy', isFieldSet(
 const getRolloutDeploymentName = (spec) => readFieldText(spec, 'workloadRef', 'name') || spec.source.name;
 const collectCanaryIdentifiers = (strategy, context) => {
     const { name } = strategy.source;
-    const readLabels = (...keys) => Object.assign({}, ...keys.map((key) => (0,selecting/* asStringMap */._T)(getSubfield(strategy, key, 'labels').value)));
+    const readLabels = (...keys) => Object.assign({}, ...keys.map((key) => (0,read_shape/* asStringMap */._T)(getSubfield(strategy, key, 'labels').value)));
     const services = ['stableService', 'canaryService', 'activeService', 'previewService'].map((key) => readFieldText(strategy, key));
     return {
         // The pods are named after the Rollout, even if its `workloadRef` refers to a Deployment with another name.
@@ -3692,6 +3692,8 @@ const convertArgoRollout = (source, context) => ({
 
 // EXTERNAL MODULE: ./lib/kube/objects/json-patch.js
 var json_patch = __webpack_require__(15561);
+// EXTERNAL MODULE: ./lib/kube/objects/selecting.js
+var selecting = __webpack_require__(38602);
 // EXTERNAL MODULE: ./lib/kube/objects/service-host.js
 var service_host = __webpack_require__(72100);
 ;// CONCATENATED MODULE: ./lib/migrate/cutover/routes.js
@@ -3782,12 +3784,12 @@ const MANAGED_BY_ROLLOUTS_ANNOTATION = 'argo-rollouts.argoproj.io/managed-by-rol
 const getRolloutStrategy = (rollout) => getArgoStrategyField(getSpecField(rollout));
 const hasWorkloadRef = (rollout) => isFieldSet(getSubfield(getSpecField(rollout), 'workloadRef'));
 const getDestinationRuleSettings = (rollout) => getSubfield(getRolloutStrategy(rollout), 'trafficRouting', 'istio', 'destinationRule');
-const withoutRolloutsHashLabel = ({ value }) => Object.fromEntries(Object.entries((0,selecting/* asStringMap */._T)(value)).filter(([key]) => key !== ROLLOUTS_HASH_LABEL));
+const withoutRolloutsHashLabel = ({ value }) => Object.fromEntries(Object.entries((0,read_shape/* asStringMap */._T)(value)).filter(([key]) => key !== ROLLOUTS_HASH_LABEL));
 /** Returns the labels that Argo Rollouts adds to the stable or active pods. A Service may select by them. */
 const getStableMetadataLabels = (rollout) => {
     const strategy = getRolloutStrategy(rollout);
     const key = getFieldKey(strategy) === 'canary' ? 'stableMetadata' : 'activeMetadata';
-    return (0,selecting/* asStringMap */._T)(getSubfield(strategy, key, 'labels').value);
+    return (0,read_shape/* asStringMap */._T)(getSubfield(strategy, key, 'labels').value);
 };
 const isPodOfRollout = (pod, rollout) => {
     const metadata = getSubfield(getRootField(pod), 'metadata');
@@ -3802,7 +3804,7 @@ const isPodOfRollout = (pod, rollout) => {
  */
 const listPodsSelectedByService = (service, sources) => {
     const selector = getSubfield(getSpecField(service), 'selector');
-    const isPodSelected = (pod) => (0,selecting/* matchesLabelSelector */.h6)({ matchLabels: withoutRolloutsHashLabel(selector), matchExpressions: [] }, (0,selecting/* asStringMap */._T)(getSubfield(getRootField(pod), 'metadata', 'labels').value));
+    const isPodSelected = (pod) => (0,selecting/* matchesLabelSelector */.h6)({ matchLabels: withoutRolloutsHashLabel(selector), matchExpressions: [] }, (0,read_shape/* asStringMap */._T)(getSubfield(getRootField(pod), 'metadata', 'labels').value));
     const isPodTerminated = (pod) => ['Succeeded', 'Failed'].includes(readFieldText(getRootField(pod), 'status', 'phase'));
     if (listChildFields(selector).length === 0)
         return [];
@@ -4814,8 +4816,8 @@ const convertAllReleases = (migrationSources, request) => {
 var rejection = __webpack_require__(99574);
 // EXTERNAL MODULE: ./lib/routers/index.js + 100 modules
 var routers = __webpack_require__(54168);
-// EXTERNAL MODULE: ./lib/bootstrap/compose.js + 193 modules
-var compose = __webpack_require__(34160);
+// EXTERNAL MODULE: ./lib/bootstrap/compose.js + 170 modules
+var compose = __webpack_require__(32014);
 // EXTERNAL MODULE: ./lib/bootstrap/configure.js
 var configure = __webpack_require__(80718);
 // EXTERNAL MODULE: ./lib/bootstrap/early-warnings.js
@@ -4994,8 +4996,8 @@ const toMigrationOutcome = (translation) => {
 
 // EXTERNAL MODULE: ./lib/github/reporters.js + 1 modules
 var reporters = __webpack_require__(70028);
-// EXTERNAL MODULE: ./lib/report/comment.js + 9 modules
-var comment = __webpack_require__(95471);
+// EXTERNAL MODULE: ./lib/report/comment.js + 12 modules
+var comment = __webpack_require__(86853);
 // EXTERNAL MODULE: ./lib/report/plain-text.js
 var plain_text = __webpack_require__(11984);
 // EXTERNAL MODULE: ./lib/report/result.js

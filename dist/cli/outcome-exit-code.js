@@ -1,0 +1,1 @@
+"use strict";const e=require("./print.js"),t=require("./index.js"),n=(n,r)=>{if(e.ht(n,r)===0)return t.d.ok;let i=e._t(n);return i===`halted`||i===`accepted`?t.d.needsAttention:e.gt(n).code===`cancelled`?t.d.interrupted:i===`rejected`?t.d.rejected:t.d.rolledBack};Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return n}});

@@ -1,0 +1,10 @@
+"use strict";const e=require("./index.js"),t=require("./print.js"),n=require("./wording.js"),r=Symbol(`interrupted`),i=(n,i)=>i===r||n.run.cancelled.aborted?(n.terminal.err(`Interrupted. Nothing was written`),e.d.interrupted):(typeof i==`string`?n.terminal.err(`Error: ${i}`,`red`):t.i(n,{outcome:i,pods:[]}),e.d.rejected),a=async({run:r},i)=>{let a=t.s(r,{settings:i,earlyWarnings:t.m(r)},t.f());if(!a.ok)return e.s(t.ct(a.problem));let o=await a.value.discover([n.Qt],r.cancelled);return o.kind===`ok`?e.o(a.value):e.s(t.ut([t.ot(o,`API discovery`,a.value.server)],null))},o=async({run:e},{spec:r,settings:i},a)=>{let o=t.c(e,t.p(e,i,r),r,a),s=r.namespace??await o.files.findNamespace(r.deployment)??a.defaultNamespace;return{...o,spec:r,namespace:s,rolloutId:t.f(),run:n.S(e.context),sourcePermissions:[...t.k(r.sources),...t.O(r,s)],sourceNotices:[],now:t.D.now(),signal:e.cancelled}},s=`canary-rollout`,c=e=>`system:serviceaccount:${e}:${s}`,l=e=>`# This token does not expire. Delete this Secret to revoke it.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/service-account-token
+metadata:
+  name: ${s}
+  namespace: ${JSON.stringify(e)}
+  annotations: { kubernetes.io/service-account.name: ${s} }
+`,u=({namespace:e,deployment:r},{permissions:i,watchdog:a},o)=>{let u=t=>{let i=t===e?r:`${e}-${r}`;return n.En(`${s}-${i}`,253)},d=[];o===null&&d.push(t.it(s,e),l(e));let f=o??c(e);for(let[n,r]of t.at(i,e))d.push(t.rt(r,n,f,u(n)));return a!==null&&d.push(a),`# RBAC for canary releases of ${e}/${r}.\n${d.join(`---
+`)}`};Object.defineProperty(exports,"a",{enumerable:!0,get:function(){return o}}),Object.defineProperty(exports,"i",{enumerable:!0,get:function(){return r}}),Object.defineProperty(exports,"n",{enumerable:!0,get:function(){return u}}),Object.defineProperty(exports,"o",{enumerable:!0,get:function(){return a}}),Object.defineProperty(exports,"r",{enumerable:!0,get:function(){return c}}),Object.defineProperty(exports,"s",{enumerable:!0,get:function(){return i}}),Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return s}});
