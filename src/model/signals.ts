@@ -50,10 +50,10 @@ export const signalsSchema = z.object({
    */
   scrapes: z.enum(['counted', 'not-counted', 'maybe']),
   /**
-   * Prometheus's scrape interval. It is set if the pods are also scraped directly, at an endpoint that does not count
-   * those scrapes. Only one request in each such interval is then subtracted, instead of one for each reading.
+   * Set if the app counts Prometheus's scrapes, and its pods are also scraped directly. `scrapes` then says whether it
+   * counts the direct scrapes too, which may use another port.
    */
-  countedScrapeMs: z.number().positive().exactOptional(),
+  direct: z.object({ prometheusMs: z.number().positive(), scrapes: z.enum(['not-counted', 'maybe']) }).exactOptional(),
   /**
    * Stable's usual ratio of failed requests before the rollout: the higher of the ratios over its whole history and
    * over the last two minutes. For a latency metric, it is the ratio of slow requests at each analysed histogram bucket

@@ -18,6 +18,7 @@ import type { PodProbe } from '../kube/objects/pod-probes.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../model/signals.ts';
 import { isStatusCodeOrClass, isStatusLabel } from '../promql/statuses.ts';
+import { DEFAULT_SCRAPE_INTERVAL_MS } from '../rollout/machine/make-plan.ts';
 import type { Ms } from '../util/units.ts';
 
 /**
@@ -122,15 +123,25 @@ export const withDetectedLabelsAndProbes = (
   };
 };
 
+/** Takes the shortest of the series' last intervals, because a longer one may span a failed scrape. */
+const estimatePrometheusScrapeInterval = (histories: readonly Sample[]): Ms => {
+  let shortestMs = Number.POSITIVE_INFINITY;
+  for (const { points } of histories.flatMap(listRequestSeries)) {
+    const [previous, last] = points.slice(-2);
+    if (previous && last && last[0] > previous[0]) shortestMs = Math.min(shortestMs, last[0] - previous[0]);
+  }
+  return Number.isFinite(shortestMs) ? shortestMs : DEFAULT_SCRAPE_INTERVAL_MS;
+};
+
 /**
  * Refines how scrapes are subtracted from a metric without route labels. Another metric's series can show that the app
- * counts them, as podinfo's histogram does with `path="metrics"`. `prometheusScrapeMs` is given if the app ignores the
- * direct scrapes.
+ * counts them, as podinfo's histogram does with `path="metrics"`. `directScrapes` is null unless the pods are also
+ * scraped directly.
  */
 export const withCountedScrapes = (
   metric: EvidenceSpec,
   histories: readonly Sample[],
-  prometheusScrapeMs: Ms | null,
+  directScrapes: NonNullable<Signals['direct']>['scrapes'] | null,
 ): EvidenceSpec => {
   const { signals } = metric;
   if (signals === undefined || signals.podLabel === null) return metric;
@@ -138,11 +149,11 @@ export const withCountedScrapes = (
     .flatMap(listRequestSeries)
     .some(({ id }) => hasMetricsPathLabel(parseSeriesLabels(id)));
   const scrapes = hasScrapeSeries && signals.routeLabels.length === 0 ? 'counted' : signals.scrapes;
-  if (scrapes === 'not-counted') return metric;
-  return {
-    ...metric,
-    signals: { ...signals, scrapes, ...(prometheusScrapeMs && { countedScrapeMs: prometheusScrapeMs }) },
-  };
+  // Without a history or a trial beside Prometheus, nothing but the action scrapes the pods.
+  if (scrapes === 'not-counted' || (scrapes === 'maybe' && directScrapes !== 'not-counted')) return metric;
+  if (directScrapes === null) return { ...metric, signals: { ...signals, scrapes } };
+  const prometheusMs = estimatePrometheusScrapeInterval(histories);
+  return { ...metric, signals: { ...signals, scrapes, direct: { prometheusMs, scrapes: directScrapes } } };
 };
 
 /**

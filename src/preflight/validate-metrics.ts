@@ -150,16 +150,14 @@ const validateMetricsOnce = async (
     readStableSamples(input, source, queries),
     source.readAhead?.(queries, signal),
   ]);
+  const classifyDirectScrapes = ({ name }: MetricSpec): 'not-counted' | 'maybe' | null => {
+    if (ahead?.uncounted.includes(name)) return 'not-counted';
+    return ahead?.metrics.includes(name) || spec.sources.scrape !== null ? 'maybe' : null;
+  };
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
     .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes))
-    .map((metric) =>
-      withCountedScrapes(
-        metric,
-        stableSamples.history,
-        ahead?.uncounted.includes(metric.name) ? scrapeIntervalMs : null,
-      ),
-    );
+    .map((metric) => withCountedScrapes(metric, stableSamples.history, classifyDirectScrapes(metric)));
   const userSamples = withoutProbeTraffic(stableSamples, comparativeMetrics);
   const calibration = calibrateMetrics(comparativeMetrics, userSamples, canaryPods, hasStickySessions(target));
   const selectorProblems = comparativeMetrics.flatMap((metric) =>

@@ -31,6 +31,7 @@ interface ProbeOptions {
  * also includes the probes of this period.
  */
 const TARGET_DISCOVERY_MS: Ms = 10_000;
+const MAX_DIRECT_READING_MS: Ms = 5_000;
 /** The status that frameworks return to a readiness probe while they start. */
 const NOT_READY_STATUS = '503';
 
@@ -143,7 +144,9 @@ const subtractProbesAndScrapes = (
     );
     // A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped at two
     // per probe, because a larger one means that the app does not count the probe at all.
-    memory[key] = [reading.to, Math.min(2 * routeProbes.length, Math.max(0, toSubtract - (before - rest.requests)))];
+    // After a pod's first direct scrape it is one per probe, because the allowance for discovery would cost it users.
+    const maxBacklog = (isFirst && reading.to - reading.from < MAX_DIRECT_READING_MS ? 1 : 2) * routeProbes.length;
+    memory[key] = [reading.to, Math.min(maxBacklog, Math.max(0, toSubtract - (before - rest.requests)))];
   }
   memory[`probed|${pod}`] = [reading.to, 0];
   if (rest.requests > 0) memory[`served|${pod}`] = [reading.to, 0];
@@ -176,10 +179,10 @@ const subtractSmokeTestRequests = (
 
 /** Among frequent direct scrapes, Prometheus's scrape is one more request with a fixed period. */
 const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
-  const { countedScrapeMs, scrapes, probes } = signals;
-  if (countedScrapeMs === undefined || scrapes === 'not-counted') return signals;
-  const scrape = { route: null, everyMs: countedScrapeMs, isStartup: false };
-  return { ...signals, scrapes: 'not-counted', probes: [...probes, scrape] };
+  const { direct, probes } = signals;
+  if (direct === undefined) return signals;
+  const scrape = { route: null, everyMs: direct.prometheusMs, isStartup: false };
+  return { ...signals, scrapes: direct.scrapes, probes: [...probes, scrape] };
 };
 
 /**

@@ -66,7 +66,7 @@ export interface PlanInputs {
  * The scrape interval to assume if the samples do not reveal it. Prometheus's `global.scrape_interval` is usually set
  * to this value.
  */
-const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 15_000;
+export const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 15_000;
 /**
  * The API requests per minute that polls may use during a step. The total budget is 60, and Lease renewals and saves
  * take the rest.

@@ -69,13 +69,22 @@ test.each([
 });
 
 test.each([
-  ['path', { scrapes: 'counted', countedScrapeMs: 15_000 }],
+  ['path', { scrapes: 'counted', direct: { prometheusMs: 30_000, scrapes: 'maybe' } }],
   ['endpoint', { scrapes: 'not-counted' }],
 ])('a series with %s="metrics" gives the other metrics %o', (label, expected) => {
-  const requests = [{ id: JSON.stringify([[label, 'metrics']]), pod: 'a', points: [] }];
+  const requests = [
+    {
+      id: JSON.stringify([[label, 'metrics']]),
+      pod: 'a',
+      points: [
+        [0, 1],
+        [30_000, 2],
+      ] as const,
+    },
+  ];
   const history: Sample = { metric: 'other', arm: 'stable', kind: 'counters', requests, failures: [] };
 
-  expect(withCountedScrapes({ signals: SIGNALS } as EvidenceSpec, [history], 15_000).signals).toEqual({
+  expect(withCountedScrapes({ signals: SIGNALS } as EvidenceSpec, [history], 'maybe').signals).toEqual({
     ...SIGNALS,
     ...expected,
   });

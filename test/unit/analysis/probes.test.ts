@@ -68,7 +68,12 @@ describe('subtraction of probe requests without a path label', () => {
   });
 
   test("subtracts only Prometheus's scrapes if the app does not count the direct ones", () => {
-    const signals = { ...SIGNALS, probes: [], scrapes: 'counted', countedScrapeMs: 15_000 };
+    const signals = {
+      ...SIGNALS,
+      probes: [],
+      scrapes: 'counted',
+      direct: { prometheusMs: 15_000, scrapes: 'not-counted' },
+    };
     const everySecond = buildReadings(Array(60).fill([1])).map((reading, index) => ({
       ...reading,
       from: index * 1_000,
@@ -79,6 +84,17 @@ describe('subtraction of probe requests without a path label', () => {
 
     // Four scrapes fall into the minute, and one is allowed for the time before it.
     expect(userReadings).toHaveLength(55);
+  });
+
+  test("a new pod's first direct scrapes lose at most one user for each probe", () => {
+    const signals = { ...SIGNALS, scrapes: 'counted', direct: { prometheusMs: 15_000, scrapes: 'maybe' } };
+    const everySecond = buildReadings([[0], [0], [5], [5]]).map((reading, index) => ({
+      ...reading,
+      from: index * 1_000,
+      to: (index + 1) * 1_000,
+    }));
+
+    expect(countUserRequests(everySecond, { signals }).map(([requestCount]) => requestCount)).toEqual([0, 0, 3, 5]);
   });
 
   test('subtracts scrape requests until a reading shows that the app does not count them', () => {
