@@ -145,6 +145,11 @@ export const progressingStages: readonly StageDefinition[] = [
     desiredTraffic: (rollout) =>
       buildDesiredTraffic(rollout, getCurrentPlannedStep(rollout).weight, getCurrentPlannedStep(rollout).mirror),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    // With `route: replicas` the pods start here, so a missing image must fail this stage before its deadline.
+    watchedStage: (rollout) =>
+      isTrafficSplitByRouter(rollout)
+        ? null
+        : { kind: 'canary', replicas: getCurrentPlannedStep(rollout).canaryReplicas },
     waitingFor: describeTrafficShiftWait,
     // With `route: replicas`, a new pod must become ready before the weight takes effect.
     deadlineMs: ({ abilities, timings }) => (abilities.unit === 'pods' ? timings.readyMs : timings.verifyMs),
