@@ -3,6 +3,7 @@ import type { OpenRollout } from '../ports/state-store.ts';
 import { loadReleaseState } from '../rollout/reconciler/reservations.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { mapInBatches } from '../util/batches.ts';
+import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { type ControlInput, rejectCommandForApiError } from './control.ts';
 
@@ -56,7 +57,15 @@ export const loadRolloutEntry = async (input: ControlInput, target: OpenRollout)
   if (saved.kind === 'reserved') return null;
   const entryWithLock = { ...entry, lock: lock === null ? 'free' : 'held', runUrl: lock?.runUrl ?? null } as const;
   if (saved.kind !== 'rollout') return { ...entryWithLock, note: `Its state is unusable: ${saved.why}`, failed: true };
-  return { ...entryWithLock, rollout: saved.rollout, runUrl: entryWithLock.runUrl ?? saved.rollout.plan.run.url };
+  const openEntry = {
+    ...entryWithLock,
+    rollout: saved.rollout,
+    runUrl: entryWithLock.runUrl ?? saved.rollout.plan.run.url,
+  };
+  // A sweep watches the Lease itself, and so needs no guess.
+  if (state.unrenewedMs === undefined || input.spec.command !== 'status') return openEntry;
+  const note = `Its run has not renewed the lock for ${formatDuration(state.unrenewedMs)}, and was probably lost. \`abort\` or \`sweep\` takes over, which takes about 30s`;
+  return { ...openEntry, note, seemsLost: true };
 };
 
 /** Gives each Deployment of a release its own entry. */

@@ -98,9 +98,11 @@ export interface RolloutEntry {
   readonly runUrl: string | null;
   /**
    * A sentence that explains what `command: sweep` did with the rollout, or why it did nothing. With `command: status`,
-   * it is set only if the state cannot be read.
+   * it is set only if the state cannot be read, or with `seemsLost`.
    */
   readonly note: string | null;
+  /** Set by `command: status` if the lock's holder has stopped renewing it. */
+  readonly seemsLost?: true;
   /** True if the state cannot be read, or if `command: sweep` could not recover the rollout or found it halted. */
   readonly failed: boolean;
 }

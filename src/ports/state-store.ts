@@ -81,6 +81,8 @@ export interface StateStore {
     | {
         readonly kind: 'open';
         readonly saved: SavedRollout;
+        /** Set if the lock looks expired. That compares two machines' clocks, so it may only raise a warning. */
+        readonly unrenewedMs?: Ms;
         readonly lock: (AcquireLockResult & { kind: 'held' }) | null;
       }
     | { readonly kind: 'failed'; readonly problem: CallProblem }

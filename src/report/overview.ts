@@ -197,7 +197,7 @@ export const isRolloutOrphaned = ({ rollout, lock }: RolloutEntry): boolean =>
 const getRolloutStatusIcon = (entry: RolloutEntry): string => {
   const { rollout } = entry;
   if (entry.failed) return '⛔';
-  if (rollout === null || isRolloutOrphaned(entry)) return '⚠️';
+  if (rollout === null || isRolloutOrphaned(entry) || entry.seemsLost) return '⚠️';
   switch (rollout.phase) {
     case 'promoted':
       return '🟢';

@@ -144,6 +144,9 @@ export const getLeaseAcquireTime = (lease: KubeObject): string | null => {
   return typeof time === 'string' ? time : null;
 };
 
+/** Returns NaN if the Lease has no valid `renewTime`. */
+export const getLeaseRenewTime = (lease: KubeObject): Ms => Date.parse(String(getLeaseSpec(lease)['renewTime']));
+
 export const isLeaseHeldBy = (lease: KubeObject, holder: LockHolder, token: string): boolean =>
   getLeaseHolder(lease) === holder.id && lease.metadata.annotations?.[LOCK_TOKEN_ANNOTATION] === token;
 

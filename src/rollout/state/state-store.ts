@@ -21,6 +21,7 @@ import {
   describeLeaseLoss,
   getLeaseAcquireTime,
   getLeaseHolder,
+  getLeaseRenewTime,
   isLeaseHeldBy,
   LEASE_SECONDS,
   type LeaseRenewal,
@@ -73,7 +74,7 @@ export const createStateStore = (options: StateStoreOptions): StateStore => {
     return toSaveResult(result);
   };
   return {
-    load: (signal) => loadStateAndLock(context, signal),
+    load: (signal) => loadStateAndLock(context, clock.now(), signal),
     acquire: async (holder, signal) => {
       const claim = { holder, token: options.randomToken() };
       const { acquired, sentAt } = await acquireLockAndState(context, claim, signal);
@@ -130,13 +131,19 @@ const toSaveResult = (renewed: LeaseRenewal | StateWriteResult): StateWriteResul
   return renewed.kind === 'saved' ? { kind: 'saved' } : renewed;
 };
 
-const loadStateAndLock = async (context: StoreContext, signal: AbortSignal): ReturnType<StateStore['load']> => {
+const loadStateAndLock = async (
+  context: StoreContext,
+  now: Ms,
+  signal: AbortSignal,
+): ReturnType<StateStore['load']> => {
   const [state, lease] = await Promise.all([readStateConfigMap(context, signal), context.lock.read(signal)]);
   if (state.kind !== 'ok') return { kind: 'failed', problem: state };
   if (lease.kind !== 'ok') return { kind: 'failed', problem: lease };
   const saved = await parseCurrentState(context, state.value, signal);
   const lock = lease.value === null ? null : toLockHolderInfo(lease.value, saved);
-  return saved === null ? { kind: 'none', lock } : { kind: 'open', saved, lock };
+  if (saved === null) return { kind: 'none', lock };
+  const unrenewedMs = lease.value === null || lock === null ? 0 : now - getLeaseRenewTime(lease.value);
+  return { kind: 'open', saved, lock, ...(unrenewedMs > LEASE_SECONDS * 1000 && { unrenewedMs }) };
 };
 
 const toLockHolderInfo = (
