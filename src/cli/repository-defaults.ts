@@ -2,8 +2,10 @@
 //
 // The config file cannot hold `namespace` or `helm`, because a job may run with a pull request's files and the
 // repository's credentials. The same holds for a checked-out workflow, so nothing is read from it in CI.
+
 import { randomBytes } from 'node:crypto';
 import type { Invocation } from '../bootstrap/invocation.ts';
+import { DEFAULT_CONFIG_PATHS } from '../config/text/path.ts';
 import type { ConnectedCluster } from '../kube/client/cluster.ts';
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
@@ -47,7 +49,9 @@ export const listMatchingSteps = (workspace: string, values: InputValues): reado
     };
     return !['namespace', 'config', 'environment'].some(differs);
   });
-  return candidates.filter(
+  // A step without `config` uses the default file, so a step that names the flag's file is the better match.
+  const withSameConfig = candidates.filter(({ inputs }) => 'config' in values && inputs['config'] === values['config']);
+  return (withSameConfig.length > 0 ? withSameConfig : candidates).filter(
     ({ deployments }) => deployments.length === 0 || names.every((name) => deployments.includes(name)),
   );
 };
@@ -95,7 +99,9 @@ const findNamespaceDefault = async (
   const namespace = findSharedInput(steps, 'namespace');
   if (namespace === undefined) {
     if (steps.some(({ inputs }) => 'namespace' in inputs))
-      run.log.warning("The workflows do not name one fixed namespace, so the context's is used. Add -n to choose");
+      run.log.warning(
+        `The workflows release ${describeStepTargets(steps)}, so the context's namespace is used. Add -n to choose`,
+      );
     return undefined;
   }
   if (options['offline'] === true) return namespace;
@@ -142,6 +148,14 @@ const wasReleasedByHelm = async (run: Invocation, namespace: string | undefined,
   return stable?.kind === 'ok' && readReleaseRecord(stable.value)?.via === 'helm';
 };
 
+/** True if a step for another app or another namespace releases with the default config file. */
+const isDefaultConfigForOtherStep = ({ workspace }: CommandContext, matching: readonly ReleaseStep[]): boolean => {
+  const matchingTargets = matching.map((step) => describeStepTargets([step]));
+  return listReleaseSteps(workspace).some(
+    (step) => !('config' in step.inputs) && !matchingTargets.includes(describeStepTargets([step])),
+  );
+};
+
 const withTargetDefaults = async (cli: CommandContext, steps: readonly ReleaseStep[]): Promise<Invocation> => {
   const { run, workspace } = cli;
   const { values } = run.inputs;
@@ -152,12 +166,16 @@ const withTargetDefaults = async (cli: CommandContext, steps: readonly ReleaseSt
   // Without a Deployment, these commands cover the namespace.
   const needsDeployment = !['status', 'history', 'sweep'].includes(values['command'] ?? '');
   const [configuredName] = listConfiguredDeployments(workspace, values);
-  const defaultNames = listConfiguredDeployments(workspace, {});
-  const isDefaultConfigForOtherApp = defaultNames.length > 0 && !defaultNames.includes(configuredName ?? '');
-  if (needsDeployment && (namespace !== undefined || configuredName === undefined || isDefaultConfigForOtherApp)) {
+  if (needsDeployment) {
+    // A command that names its target keeps its own settings, unless the default config file belongs to another step.
+    const takesSettings =
+      namespace !== undefined || configuredName === undefined || isDefaultConfigForOtherStep(cli, steps);
     for (const name of ['deployment', 'config', 'environment']) {
       const value = findSharedInput(steps, name);
-      if (value !== undefined && !(name in values)) defaults[name] = value;
+      if (value === undefined || name in values || DEFAULT_CONFIG_PATHS.some((path) => path === value)) continue;
+      if (takesSettings) defaults[name] = value;
+      else if (name !== 'deployment')
+        run.log.warning(`The workflow's ${name} is not used. To use it, add --${name} ${value}`);
     }
   }
 

@@ -38,7 +38,8 @@ const continuesRollout = ({ inputs }: Invocation): boolean =>
   ['resume', 'promote'].includes(inputs.values['command'] ?? '');
 
 /** These commands log in or build an image, so they leave the chart and the manifests as they are. */
-const UNRELATED_COMMAND = /^\s*(?:aws eks|az aks|gcloud container|kubelogin|docker|helm registry|cd) /;
+const UNRELATED_COMMAND =
+  /^\s*(?:aws eks|az aks|gcloud container|kubelogin|docker (?:buildx?|push|login|tag)|helm registry|cd) /;
 
 const warnOfSkippedScripts = ({ log }: Invocation, { path, inputs, earlierScripts }: ReleaseStep): void => {
   const mayEditFiles = (command: string): boolean =>
@@ -139,7 +140,16 @@ export const withUntaggedWorkflowRelease = (
     if (!stepRun.ok) run.log.warning(`The Role does not cover the workflow's inputs. ${stepRun.problem}`);
     return stepRun.ok ? stepRun : ok(run);
   }
-  if (loadConfiguration(run).kind === 'release' || !usesCommitSha(step)) return ok(run);
+  // If a step sets the image, the files have an old tag, even though `apply` in the config file makes a valid release.
+  const filesLackTag = parseImageEdits(step.earlierScripts).length > 0;
+  if (!usesCommitSha(step)) return ok(run);
+  if (loadConfiguration(run).kind === 'release') {
+    if (filesLackTag)
+      run.log.warning(
+        `Without --tag, this releases the tag in your files, which may be old. ${step.path} replaces it on each release`,
+      );
+    return ok(run);
+  }
   return problem(
     `${step.path} takes the image tag from the commit. Add --tag TAG. To change only the config, use the tag that is running`,
   );

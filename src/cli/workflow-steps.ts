@@ -72,7 +72,7 @@ export const listReleaseSteps = (workspace: string): readonly ReleaseStep[] => {
         const inputs = readStepInputs(step);
         if (!isAction && !(isFromInit && 'namespace' in inputs)) continue;
         const deployments = listConfiguredDeployments(workspace, inputs);
-        if (!isAction && workflow['name'] !== `release ${deployments[0]}`) continue;
+        if (!isAction && !asString(workflow['name'])?.startsWith(`release ${deployments[0]}`)) continue;
         const earlierScripts = steps.slice(0, index).flatMap(({ run }) => asString(run) ?? []);
         found.push({ path, inputs, deployments, earlierScripts });
       }

@@ -100,6 +100,8 @@ export const listWorkflowOnlyInputs = (values: InitInputValues): readonly string
     .map(({ name }) => name);
 
 export interface InitWorkflowOptions {
+  /** The name of the workflow and its file, after `release`. Defaults to that of the first Deployment. */
+  readonly name?: string;
   readonly action: string;
   readonly branch: string;
   readonly references: readonly SecretReference[];
@@ -138,10 +140,10 @@ const listExtraWorkflowPermissions = (values: InitInputValues, usesOidc: boolean
 
 export const buildInitWorkflowFile = (
   values: InitInputValues,
-  { action, branch, references, loginSteps = [], imageSteps = [], extraInputs, comment }: InitWorkflowOptions,
+  { name, action, branch, references, loginSteps = [], imageSteps = [], extraInputs, comment }: InitWorkflowOptions,
 ): ConfigFile => {
   const { config } = values;
-  const deployment = values['deployment']?.split(',')[0];
+  const workflowName = name ?? values['deployment']?.split(',')[0];
   const usesOidc = loginSteps.length > 0;
   const inputs = listInputsToWrite(values)
     .filter((input) => !belongsInConfigFile(input, values))
@@ -157,7 +159,7 @@ export const buildInitWorkflowFile = (
   };
   const earlierSteps = [...imageSteps, ...loginSteps].map((step) => stringify([step], { lineWidth: 0 }));
   if (comment !== undefined) earlierSteps.push(`${comment.replace(/^/gm, '# ')}\n`);
-  const text = `name: release ${deployment}
+  const text = `name: release ${workflowName}
 on:
   push:
     branches: [${JSON.stringify(branch)}]
@@ -170,7 +172,7 @@ permissions:
 ${listExtraWorkflowPermissions(values, usesOidc).join('')}
 # One release at a time. A new push waits instead of cancelling the running one.
 concurrency:
-  group: release-${deployment}
+  group: release-${workflowName}
   cancel-in-progress: false
 
 jobs:
@@ -184,7 +186,7 @@ jobs:
 ${earlierSteps.join('').replace(/^(?=.)/gm, ' '.repeat(6))}      - uses: ${action}
 ${renderHelmSecretsEnv(references)}        with:
 ${indentWorkflowStepYaml(formatConfigAsYaml(stepInputs))}`;
-  return { path: `.github/workflows/release-${deployment}.yml`, text };
+  return { path: `.github/workflows/release-${workflowName}.yml`, text };
 };
 
 /** The RBAC file goes next to the config file, by default at `.github/canary-rbac.yml`. */

@@ -52,7 +52,7 @@ const resolveChartReference = async (
   const url = asString(repositories.find((repository) => repository['name'] === alias)?.['url']);
   if (url !== null) return ok([chart, '--repo', url, '--version', version]);
   return problem(
-    'The workflow could not reach that chart. Copy it into this repository, or give --chart its oci:// or https:// URL',
+    'The chart is neither a path in this repository nor in `helm repo list`. Check its spelling, or give its oci:// or https:// URL',
   );
 };
 
@@ -72,6 +72,25 @@ const listChartsInKnownRepositories = async (helm: HelmContext, chart: ChartIden
     .map((entry) => asString(asRecord(entry)['name']) ?? '')
     .filter((name) => name.endsWith(`/${chart.name}`));
 
+/** Asks until the answer names a chart, or is empty. */
+const promptForChart = async (
+  cli: CliContext,
+  helm: HelmContext,
+  chart: ChartIdentity,
+): Promise<Result<readonly string[], StopReason>> => {
+  const forms = "an oci:// URL, a chart repository's URL or a path";
+  for (;;) {
+    const answer = await promptForText(cli, {
+      question: `Where is the chart ${chart.name} ${chart.version}? Enter ${forms}`,
+      unanswered: `The chart ${chart.name} ${chart.version} is not in this repository. Add --chart with ${forms}`,
+    });
+    if (!answer.ok) return answer;
+    const words = await resolveChartReference(cli, helm, chart, answer.value);
+    if (words.ok) return words;
+    cli.run.log.warning(words.problem);
+  }
+};
+
 /** Returns the arguments that name the chart in `helm upgrade`. */
 export const findChartArguments = async (
   cli: CliContext,
@@ -83,13 +102,7 @@ export const findChartArguments = async (
   let references = flag === null ? listLocalCharts(cli.workspace, files, chart) : [flag];
   if (references.length === 0) references = await listChartsInKnownRepositories(helm, chart);
   const [first, ...others] = references.map((value) => ({ value, label: value, flags: `--chart ${value}` }));
-  const forms = "an oci:// URL, a chart repository's URL or a path";
-  const reference =
-    first === undefined
-      ? await promptForText(cli, {
-          question: `Where is the chart ${chart.name} ${chart.version}? Enter ${forms}`,
-          unanswered: `The chart ${chart.name} ${chart.version} is not in this repository. Add --chart with ${forms}`,
-        })
-      : await promptForChoice(cli, 'chart', [first, ...others]);
+  if (first === undefined) return promptForChart(cli, helm, chart);
+  const reference = await promptForChoice(cli, 'chart', [first, ...others]);
   return reference.ok ? resolveChartReference(cli, helm, chart, reference.value) : reference;
 };

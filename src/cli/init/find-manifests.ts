@@ -106,6 +106,13 @@ export const setUpManifestRelease = (cli: CliContext, app: RunningApp, { paths, 
     cli.run.log.warning(
       `The files differ from the running ${changed.map(({ metadata }) => metadata.name).join(', ')}, so the first release changes more than the app's image`,
     );
+  const leftOut = app.neighbours.filter(
+    (live) => !deployments.includes(live) && listWorkloadImages(live).some(({ image }) => image === app.image),
+  );
+  if (leftOut.length > 0)
+    cli.run.log.warning(
+      `The files lack ${leftOut.map(({ metadata }) => metadata.name).join(', ')}, which would stay on the old image. A folder's subfolders need their own --apply`,
+    );
   const repositories = steps.length === 0 ? [] : [...new Set(edits.map(({ repository }) => repository))];
   return { inputs: { apply: paths.join('\n') }, deployments, repositories, acceptsDigest: true, steps, guesses: [] };
 };

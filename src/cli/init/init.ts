@@ -11,8 +11,9 @@ import { getErrorMessage } from '../../util/format.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { CliContext } from '../subcommand.ts';
+import { listReleaseSteps } from '../workflow-steps.ts';
 import { chooseCloudLogin } from './cloud-login.ts';
-import { discoverRelease } from './discover.ts';
+import { type DiscoveredRelease, discoverRelease } from './discover.ts';
 import { buildInitConfigFile, buildInitWorkflowFile, getRbacFilePath } from './files.ts';
 import { collectPermissions } from './find-permissions.ts';
 import { formatInitNextSteps, type InitSummary, toPathFromCurrentDirectory } from './next-steps.ts';
@@ -47,7 +48,7 @@ const findOverwriteError = ({ workspace, options }: CliContext, paths: readonly 
     (path) => lstatSync(join(workspace, path), { throwIfNoEntry: false }) !== undefined,
   );
   if (existingPaths.length === 0 || options['force'] === true) return null;
-  return `${existingPaths.join(', ')} already ${existingPaths.length === 1 ? 'exists' : 'exist'}. Add --force to overwrite. For another Deployment, add --config .github/canary/NAME.yml`;
+  return `${existingPaths.join(', ')} already ${existingPaths.length === 1 ? 'exists' : 'exist'}. Add --force to overwrite. For another Deployment or namespace, add --config .github/canary/NAME.yml`;
 };
 
 const validateInitFlags = (cli: CliContext): string | null => {
@@ -62,6 +63,20 @@ const validateInitFlags = (cli: CliContext): string | null => {
   const pathError = findWorkspacePathProblem(config);
   if (pathError !== null) return `--config: ${pathError}`;
   return findOverwriteError(cli, [config, getRbacFilePath(values)]);
+};
+
+/** The same Deployment with a config of its own, in another namespace, is a second environment with its own workflow. */
+const chooseWorkflowName = (
+  { workspace, run }: CliContext,
+  { deployment, namespace }: DiscoveredRelease['target'],
+): string => {
+  const isTaken = listReleaseSteps(workspace).some(
+    ({ path, inputs }) =>
+      path.endsWith(`/release-${deployment}.yml`) &&
+      inputs['namespace'] !== namespace &&
+      inputs['config'] !== run.inputs.values['config'],
+  );
+  return isTaken ? `${deployment}-${namespace}` : deployment;
 };
 
 const generateInitFiles = async (
@@ -94,6 +109,7 @@ const generateInitFiles = async (
   const isApplyDiscovered = apply !== undefined && !('apply' in cli.run.inputs.values);
   const action = getActionRef(cli);
   const workflow = buildInitWorkflowFile(values, {
+    name: chooseWorkflowName(cli, target),
     action,
     references,
     branch: readDefaultGitBranch(cli.workspace),

@@ -2,7 +2,12 @@
 import { join, relative } from 'node:path';
 import { findCiVariable, listMatchingSteps } from '../repository-defaults.ts';
 import type { CliContext } from '../subcommand.ts';
-import { hasWorkflowExpression, replaceCommitSha, replaceWorkflowExpressions } from '../workflow-steps.ts';
+import {
+  hasWorkflowExpression,
+  listReleaseSteps,
+  replaceCommitSha,
+  replaceWorkflowExpressions,
+} from '../workflow-steps.ts';
 import type { CloudLogin } from './cloud-login.ts';
 import { getRbacFilePath, type InitInputValues, listRepositorySecretNames, listWorkflowOnlyInputs } from './files.ts';
 import { formatGetTokenCommand } from './kubeconfig.ts';
@@ -21,6 +26,8 @@ export interface InitSummary extends InputsWithSecretReferences {
   readonly pinnedTag: string | null;
 }
 
+const SHARED_SECRET_WARNING =
+  '#    If another workflow already uses KUBECONFIG, choose another name here and in the new workflow';
 const EXAMPLE_TAG = 'example';
 
 /**
@@ -110,8 +117,10 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
   );
   const formatCommand = (...words: readonly string[]): string => [...words, ...clusterFlags].join(' ');
   const user = quoteShellWord(login?.user ?? formatServiceAccountUser(namespace));
+  const hasOtherNamespace = listReleaseSteps(cli.workspace).some(({ inputs }) => inputs['namespace'] !== namespace);
   const tokenLines = [
     '# 3. Store its kubeconfig as a repository secret. The token does not expire',
+    ...(hasOtherNamespace ? [SHARED_SECRET_WARNING] : []),
     `${formatGetTokenCommand(formatCommand(`kubectl -n ${namespace}`))} |`,
     `  ${formatCommand(`${cli.name} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG`,
   ];

@@ -195,6 +195,30 @@ describe('init for manifests', () => {
     }),
   );
 
+  test(
+    'a second environment gets its own workflow, and a worker that the files lack is named',
+    inEmptyCluster(async (shop) => {
+      const web = buildRoutedService('web', '1');
+      shop.cluster.apply([
+        ...web,
+        buildDeploymentManifest('worker', '1', { container: { image: 'registry.example/web:1' } }),
+      ]);
+      const staging =
+        'jobs: { release: { steps: [{ uses: my-org/canary-rollout@v1, with: { namespace: staging } }] } }';
+      const files = { 'web.yaml': formatManifests(web), '.github/workflows/release-web.yml': staging };
+      const { init, read, readSteps } = openInitRepository(shop, files);
+
+      const { output } = await init(
+        { deployment: 'web', apply: 'web.yaml', config: '.github/prod.yml' },
+        { force: true },
+      );
+
+      expect(read('workflows/release-web.yml')).toBe(staging);
+      expect(readSteps('web-shop').at(-1)?.with).toMatchObject({ namespace: 'shop', config: '.github/prod.yml' });
+      expect(output).toMatch(/Warning: .*worker/);
+    }),
+  );
+
   const buildApp = (tag: string, replicas: number) => buildRoutedService('web', tag, { spec: { replicas } });
 
   test(

@@ -128,6 +128,27 @@ describe('the namespace from the workflow', () => {
     expect(warnings).toEqual(targets.map((target) => expect.stringContaining(target)));
   });
 
+  test("with two environments, -n selects that workflow's config, and --config its namespace", async () => {
+    const inputs = { namespace: 'prod', config: 'prod.yml' };
+    const files = {
+      '.github/workflows/prod.yml': buildWorkflow({ ...inputs, helm: HELM }),
+      'prod.yml': 'deployment: web',
+    };
+
+    expect(await resolveInputs('rollback', { files, flags: { namespace: 'prod' } })).toEqual(inputs);
+    expect(await resolveInputs('rollback', { files, flags: { namespace: 'shop' } })).toEqual({ namespace: 'shop' });
+    expect(await resolveInputs('plan', { files, flags: { config: 'prod.yml' }, tag: '2' })).toMatchObject(inputs);
+  });
+
+  test('`run` without --tag warns if a step would replace the tag in the files', async () => {
+    const run = formatSedImageScript({ name: 'web', repository: 'web' }, ['app.yaml']);
+    const files = { [WORKFLOW]: buildWorkflow({}, { run }), '.github/canary.yml': 'deployment: web\napply: app.yaml' };
+    const warnings: string[] = [];
+
+    expect(await resolveInputs('run', { files, warnings })).toEqual({ namespace: 'shop' });
+    expect(warnings).toEqual([expect.stringContaining('--tag')]);
+  });
+
   test('a release or a rollback stays in the namespace that the context names, and `abort` does not', async () => {
     const staging = { contextNamespace: 'staging' };
 
