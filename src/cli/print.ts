@@ -48,9 +48,7 @@ const suggestWhereToLook = (outcome: RunOutcome, program: string, command: strin
   if (!['status', 'abort', 'pause', 'resume', 'promote'].includes(command)) return null;
   const listAll = `\`${program} status -A\` lists the rollouts of all namespaces`;
   if ('searched' in outcome) return outcome.searched.namespace === '*' ? null : listAll;
-  const lacksDeployment =
-    outcome.kind === 'rejected' &&
-    outcome.findings.some(({ rule, where }) => rule === 'missing-input' && where === 'deployment');
+  const lacksDeployment = outcome.kind === 'rejected' && outcome.findings.some(({ at }) => at?.file === 'deployment');
   return lacksDeployment ? `${listAll}. Then run \`${program} ${command} NAME -n NAMESPACE\`` : null;
 };
 

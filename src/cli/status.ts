@@ -123,5 +123,9 @@ export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   if (firstEntry === undefined || others.length > 0 || isJsonOutput(cli))
     printOutcome(cli, firstResult.result, firstResult.reporting);
   else cli.terminal.out(renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text));
+  if (firstEntry !== undefined && !isJsonOutput(cli) && cli.run.inputs.values['namespace'] === '*') {
+    const target = others.length === 0 ? `${firstEntry.deployment} -n ${firstEntry.namespace}` : 'NAME -n NAMESPACE';
+    cli.terminal.err(`\nTo stop a rollout: ${cli.name} abort ${target}`, 'dim');
+  }
   return getCliExitCode(firstResult.result.outcome, true);
 };

@@ -15,6 +15,8 @@ const TERMINAL_PHRASES: readonly (readonly [workflowPhrase: RegExp, replacement:
   [/\bCheck that the repository is checked out before this step/g, 'Check the path and the current directory'],
   [/\bAdd a checkout step and the same\b/g, 'Run it in the repository, and add the same'],
   [/\bAdd the input, and check out\b/g, "Add the release's `--tag`, `--helm` or `--apply`, and check out"],
+  [/\bneeds the release's `(helm|apply)` input and files/g, "needs the release's files, and its `--tag` or `--$1`"],
+  [/ outside the concurrency group of the releases/g, ''],
   // "This step" can also mean a step of the rollout, so only these phrases are replaced.
   [/(` to|instead of|Deployments of|replace it before) this step\b/g, '$1 this command'],
   [/\bthis step has no\b/g, 'this command has no'],

@@ -105,7 +105,12 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
   const commands = choices
     .map(([command]) => (wouldAcceptCommand(rollout, command) ? buildKubectlAnnotateCommand(target, command) : null))
     .filter((line) => line !== null);
-  const nextSteps = `**What to do next** (the job needs ${inlineTextToMarkdown(inputs)}):\n${lines.join('\n')}`;
+  const via = target.application?.via;
+  const filesNote =
+    via === 'helm' || via === 'apply'
+      ? `. To continue or promote, it also needs the release's \`${via}\` input and files`
+      : '';
+  const nextSteps = `**What to do next** (the job needs ${inlineTextToMarkdown(inputs)}${filesNote}):\n${lines.join('\n')}`;
   if (commands.length === 0) return [nextSteps];
   return [
     nextSteps,
