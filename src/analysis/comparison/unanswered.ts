@@ -139,6 +139,17 @@ const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number
   );
 };
 
+/**
+ * Direct scrapes see a new pod before its first probes, so up to two of its users are subtracted for each probe, and
+ * for Prometheus's scrape. With little traffic, that alone would look like a shortfall.
+ */
+const countUsersMistakenForProbes = ({ plan, step }: Rollout, { name }: MetricState): number => {
+  const spec = plan.metrics.find((metric) => metric.name === name);
+  const signals = spec?.kind === 'counted' ? spec.signals : undefined;
+  if (signals === undefined || (signals.direct === undefined && signals.scrapes !== 'maybe')) return 0;
+  return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
+};
+
 /** Returns the evidence that some of the canary's requests get no response, or null if it serves its share. */
 export const findUnansweredEvidence = (
   rollout: Rollout,
@@ -154,7 +165,8 @@ export const findUnansweredEvidence = (
     .map((step) => ({ ...step, weight: step.weight * routedShare }));
   const answered = sumOverSteps(steps, ({ canary }) => canary);
   const due = sumOverSteps(steps, estimateExpectedCanaryRequests);
-  if (scorePoissonShortfall(answered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
+  const maxAnswered = answered + countUsersMistakenForProbes(rollout, metric);
+  if (scorePoissonShortfall(maxAnswered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
 
   const { traffic: history } = getMetricCalibration(plan.judgement, metric.name);
   const withoutCanary =
