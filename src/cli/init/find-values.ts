@@ -60,6 +60,17 @@ const listCandidatePaths = ({ repositoryFiles, namespace, release }: ValuesSearc
     .toSorted((a, b) => rank(b) - rank(a));
 };
 
+/** `init` wrote such a file for another release. Sharing it would send that release's later edits to this one. */
+const GENERATED_VALUES_PATH = /^\.github\/canary(?:\/[^/]+)?-values\.yml$/;
+const TEST_ENVIRONMENT = /\b(?:dev|development|local|preview|qa|stage|staging|test|uat)\b/;
+
+/** A few values in a file such as `values-staging.yaml` can match production's by chance. */
+const seemsToBeForOtherEnvironment = (
+  { path, values }: ValuesFile,
+  namespace: string,
+  installed: readonly HelmValue[],
+): boolean => TEST_ENVIRONMENT.test(path) && !TEST_ENVIRONMENT.test(namespace) && values.length * 2 <= installed.length;
+
 export const placeHelmValues = (cli: CliContext, search: ValuesSearch): Result<PlacedValues, string> => {
   const { workspace, options, run } = cli;
   const isRelevant = ({ key }: HelmValue): boolean => !search.imageKeys.includes(key);
@@ -82,8 +93,9 @@ export const placeHelmValues = (cli: CliContext, search: ValuesSearch): Result<P
   let candidates: readonly ValuesFile[] = [];
   if (files.length === 0 && installed.length > 0) {
     candidates = listCandidatePaths(search)
-      .filter((path) => path !== newPath)
-      .map(readValuesFile);
+      .filter((path) => path !== newPath && !GENERATED_VALUES_PATH.test(path))
+      .map(readValuesFile)
+      .filter((file) => !seemsToBeForOtherEnvironment(file, search.namespace, installed));
     files = selectValuesFiles(installed, candidates);
     if (files.length > 0)
       guesses.push(

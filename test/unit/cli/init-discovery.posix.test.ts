@@ -97,6 +97,21 @@ describe('init for a Helm release', () => {
   );
 
   test(
+    "init does not adopt another environment's values that match by chance",
+    inEmptyCluster(async (shop) => {
+      const { init, read } = openHelmRepository(shop, {
+        'Chart.yaml': CHART,
+        'values-staging.yaml': 'zone: "no"',
+        '.github/canary/eu-values.yml': 'host: shop.example',
+      });
+
+      await init(WEB);
+
+      expect(read('workflows/release-web.yml').match(/-f \S+/g)).toEqual(['-f .github/canary-values.yml']);
+    }),
+  );
+
+  test(
     'a file from --values wins over the installed value',
     inEmptyCluster(async (shop) => {
       const { init, read, workspace } = openHelmRepository(shop, {
