@@ -160,7 +160,7 @@ export const buildRolloutOverviewSections = (
     { title: 'Version', align: 'left', cell: ({ rollout }) => formatVersionChangeCell(rollout) },
     { title: 'Run', align: 'left', cell: (entry) => describeWhoRunsRollout(entry, now) },
     {
-      title: 'Action taken',
+      title: reason.code === 'listed' ? 'Note' : 'Action taken',
       align: 'left',
       isShown: rollouts.some(({ note }) => note !== null),
       cell: ({ note }) => (note === null ? EMPTY_INLINE_TEXT : messageToInlineText(note)),
