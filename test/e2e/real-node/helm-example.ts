@@ -49,7 +49,7 @@ const buildWorkspace = (namespace: string, images: PushedImages): Readonly<Recor
 
 /** Reads the `helm` input from the README, and fills in the image tag. */
 const readHelmInput = (tag: string): string => {
-  const [, line = ''] = /^ {2}helm: (upgrade .*)$/m.exec(fs.readFileSync(join(ROOT, 'README.md'), 'utf8')) ?? [];
+  const [, line = ''] = /^ +helm: (upgrade .*)$/m.exec(fs.readFileSync(join(ROOT, 'README.md'), 'utf8')) ?? [];
   return line.replace(/\$\{\{ github\.sha \}\}/, tag);
 };
 
