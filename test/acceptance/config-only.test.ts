@@ -34,7 +34,8 @@ test.each(TEAM_TOOLS)('`%s` names the keys of a config-only release and of its r
 
     expectStatus(rollback, 'promoted', 'completed', 0);
     // Only Helm keeps the earlier content of a Secret.
-    expect(rollback.stdout).toContain(tool === 'helm' ? '(config: MODE, KEY, TOKEN)' : '(config: MODE, TOKEN)');
+    const restoredKeys = tool === 'helm' ? 'MODE, KEY, TOKEN' : 'MODE, TOKEN';
+    expect(rollback.stdout).toContain(`(restored config: ${restoredKeys})`);
     for (const value of [VALUE, btoa(VALUE)]) expect(release.everything + rollback.everything).not.toContain(value);
   }),
 );
