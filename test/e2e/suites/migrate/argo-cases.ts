@@ -78,6 +78,7 @@ export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
   {
     name: 'argo-nginx',
     engine: 'argo',
+    dataPlane: 'ingress-nginx',
     objects: (namespace) => [
       ...buildStableAndCanaryServices(namespace),
       buildMigrationIngress(namespace),
@@ -131,7 +132,7 @@ export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
   {
     name: 'argo-istio-subsets',
     engine: 'argo',
-    isOfIstio: true,
+    dataPlane: 'istio',
     objects: (namespace) => [
       buildHttpService(namespace, MIGRATED_APP),
       buildObjectWithSpec(ISTIO_API_VERSION, 'DestinationRule', namespace, {

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../harness/json.ts';
 import { buildAppDeployment } from '../../harness/objects.ts';
-import { TRAEFIK_NGINX_CLASS } from '../../stack/settings.ts';
+import { INGRESS_NGINX_CLASS } from '../../stack/routers/ingress-nginx.ts';
 
 export const MIGRATED_APP = 'checkout';
 export const MIGRATED_APP_VERSION = '1.0';
@@ -9,7 +9,8 @@ export interface MigrationCase {
   readonly name: string;
   readonly engine: 'flagger' | 'argo';
   readonly objects: (namespace: string) => readonly object[];
-  readonly isOfIstio?: true;
+  /** The proxy that serves the route. The default is Traefik. */
+  readonly dataPlane?: 'istio' | 'ingress-nginx';
   /**
    * Set if the printed workflow runs only as a plan. It would update stable in place, which loses requests with pods
    * that stop at once.
@@ -53,7 +54,7 @@ export const buildMigrationHpa = (namespace: string, apiVersion: string, kind: s
 
 export const buildMigrationIngress = (namespace: string): object =>
   buildObjectWithSpec('networking.k8s.io/v1', 'Ingress', namespace, {
-    ingressClassName: TRAEFIK_NGINX_CLASS,
+    ingressClassName: INGRESS_NGINX_CLASS,
     rules: [
       {
         host: `${namespace}.example`,

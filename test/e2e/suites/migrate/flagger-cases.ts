@@ -83,6 +83,7 @@ export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
   {
     name: 'flagger-nginx',
     engine: 'flagger',
+    dataPlane: 'ingress-nginx',
     objects: (namespace) => [
       buildFragileDeployment(namespace),
       buildMigrationIngress(namespace),
@@ -107,7 +108,7 @@ export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
   {
     name: 'flagger-istio',
     engine: 'flagger',
-    isOfIstio: true,
+    dataPlane: 'istio',
     objects: (namespace) => [
       buildFragileDeployment(namespace),
       ...buildCanaryAndTemplate(

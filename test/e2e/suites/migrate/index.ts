@@ -13,6 +13,7 @@ import { formatAlignedTable } from '../../harness/table.ts';
 import { countLostRequests, startUserTraffic, type UserTraffic, waitUntilAppResponds } from '../../harness/traffic.ts';
 import { startIstio } from '../../stack/meshes/istio.ts';
 import { startFlaggerAndArgoRollouts } from '../../stack/rivals.ts';
+import { startIngressNginx } from '../../stack/routers/ingress-nginx.ts';
 import { createHttpSender } from '../../stack/senders.ts';
 import { GATEWAY_URL, PORT } from '../../stack/settings.ts';
 import { ARGO_MIGRATION_CASES } from './argo-cases.ts';
@@ -30,6 +31,12 @@ const RPS = 100;
 const MAX_CONCURRENT_CASES = 3;
 /** Longer than Flagger's reconcile interval, so that a controller that still manages the app would show. */
 const OBSERVATION_MS = 12_000;
+
+const GATEWAY_URLS = {
+  traefik: GATEWAY_URL,
+  istio: `http://127.0.0.1:${PORT.istioGateway}`,
+  'ingress-nginx': `http://127.0.0.1:${PORT.ingressNginx}`,
+} as const;
 
 const CONTROLLERS = {
   flagger: { api: 'flagger.app/v1beta1', plural: 'canaries', idle: 'Initialized', failed: 'Failed' },
@@ -86,7 +93,7 @@ const openMigrationScene = async (
 };
 
 const startGatewayTraffic = async ({ context, migrationCase, shop }: MigrationScene): Promise<UserTraffic> => {
-  const url = migrationCase.isOfIstio ? `http://127.0.0.1:${PORT.istioGateway}` : GATEWAY_URL;
+  const url = GATEWAY_URLS[migrationCase.dataPlane ?? 'traefik'];
   const sender = createHttpSender({ url, host: shop.host, method: 'POST' });
   await waitUntilAppResponds(sender);
   return startUserTraffic({ sender, rps: RPS, seed: `${context.seed} ${shop.namespace}` });
@@ -140,7 +147,7 @@ const INSPECTED_KINDS =
   'deployments,services,configmaps,secrets,hpa,httproutes,ingresses,traefikservices,canaries,rollouts';
 
 const expectNoControllerLeftovers = async ({ context, migrationCase, shop }: MigrationScene): Promise<void> => {
-  const kinds = `${INSPECTED_KINDS}${migrationCase.isOfIstio ? ',virtualservices.networking.istio.io,destinationrules' : ''}`;
+  const kinds = `${INSPECTED_KINDS}${migrationCase.dataPlane === 'istio' ? ',virtualservices.networking.istio.io,destinationrules' : ''}`;
   const objects = getArrayAtPath(
     JSON.parse(await context.stack.kubectl(['-n', shop.namespace, 'get', kinds, '-o', 'json'])),
     'items',
@@ -241,11 +248,12 @@ export const migrateSuite: E2eSuite = {
   title:
     'the cutover script migrates from Flagger and Argo Rollouts without losing requests, and the printed workflow runs',
   runsAlone: true,
-  components: ['rivals', 'meshes'],
+  components: ['rivals', 'meshes', 'ingressnginx'],
   run: async (context) => {
     const cases = CASES.filter(({ name }) => context.only.length === 0 || context.only.includes(name));
     const { stack } = context;
-    if (cases.some(({ isOfIstio }) => isOfIstio)) await startIstio(stack);
+    if (cases.some(({ dataPlane }) => dataPlane === 'istio')) await startIstio(stack);
+    if (cases.some(({ dataPlane }) => dataPlane === 'ingress-nginx')) await startIngressNginx(stack);
     await startFlaggerAndArgoRollouts(stack);
     const queue = [
       ...cases.map((migrationCase) => () => runCutoverCase(context, migrationCase)),
