@@ -2,6 +2,7 @@
 import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
 import { buildJsonPatchRequest, buildTestOperation } from '../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
+import { isHelmPlannedLast } from '../../model/application.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { toJson } from '../../workloads/deployment/read/shape.ts';
@@ -34,7 +35,7 @@ export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Prom
  * Removes the action from an object's field managers. Otherwise Helm 4 would hit a conflict on any field that the
  * action set last, even if the original value was restored.
  */
-export const buildRemoveOwnFieldManagerTask = (context: TaskContext, ref: ObjectRef, step: string): Task => ({
+const buildRemoveOwnFieldManagerTask = (context: TaskContext, ref: ObjectRef, step: string): Task => ({
   key: buildTaskKey(`disown-${step}`, ref),
   title: `remove the field manager ${OWN_FIELD_MANAGER} from ${formatObjectName(ref)}`,
   run: () => handFieldsOverToHelm(context, ref),
@@ -44,7 +45,7 @@ export const buildRemoveOwnFieldManagerTask = (context: TaskContext, ref: Object
  * Gives the action's fields to `kubectl apply --server-side`. The team's next apply would otherwise fail on a route's
  * rules, or on a default that the API server filled in for the action.
  */
-export const buildHandFieldsToKubectlTask = (context: TaskContext, ref: ObjectRef): Task => ({
+const buildHandFieldsToKubectlTask = (context: TaskContext, ref: ObjectRef): Task => ({
   key: buildTaskKey('hand-to-kubectl', ref),
   title: `give the fields of ${formatObjectName(ref)} back to kubectl`,
   run: () =>
@@ -57,6 +58,36 @@ export const buildHandFieldsToKubectlTask = (context: TaskContext, ref: ObjectRe
       ]);
     }),
 });
+
+const withoutDuplicateRefs = (refs: readonly ObjectRef[]): readonly ObjectRef[] => [
+  ...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values(),
+];
+
+const listRoutesAndAutoscalers = ({ members }: TaskContext): readonly ObjectRef[] =>
+  members.flatMap(({ target }) => [
+    ...target.routes,
+    ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []),
+  ]);
+
+/** Lists the tasks that give the fields that the action wrote to Helm or kubectl. */
+export const listHandOverTasks = (
+  context: TaskContext,
+  step: 'promote' | 'clean-up',
+  written: readonly ObjectRef[],
+): readonly Task[] => {
+  const { plan, stable, members } = context;
+  if (plan.helm === undefined) {
+    if (!plan.isKubectlServerSide) return [];
+    const changed = plan.changes.filter(({ action }) => action !== 'delete').map(({ ref }) => ref);
+    const refs = withoutDuplicateRefs([...changed, ...listRoutesAndAutoscalers(context)]);
+    return refs.map((ref) => buildHandFieldsToKubectlTask(context, ref));
+  }
+  const refs = [stable, ...members.map(({ target }) => ({ ...stable, name: target.deployment })), ...written];
+  if (step === 'promote') refs.push(...plan.changes.filter(({ when }) => when === 'before').map(({ ref }) => ref));
+  // Unless Helm runs last, this rollout still manages the routes and autoscalers, which are then not in the chart.
+  if (isHelmPlannedLast(plan)) refs.push(...listRoutesAndAutoscalers(context));
+  return withoutDuplicateRefs(refs).map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
+};
 
 /**
  * Checks for server-side apply conflicts again just before `helm upgrade`, because an autoscaler or a user may have set

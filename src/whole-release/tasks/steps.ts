@@ -28,7 +28,7 @@ import {
   buildReportObjectsLeftByRollbackTask,
 } from './early-objects.ts';
 import { buildEndExtensionTask, listExtensionTasks } from './extensions.ts';
-import { buildHandFieldsToKubectlTask, buildRemoveOwnFieldManagerTask } from './hand-over.ts';
+import { listHandOverTasks } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { isJobOrPod } from './job-state.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
@@ -92,35 +92,12 @@ const listOwnPortChanges = ({ plan, members }: TaskContext): readonly PortChange
 const listOwnChartConfig = (context: TaskContext): readonly ConfigCopy[] =>
   listCanaryConfigCopies(context).filter(({ isHook }) => isHook || isHelmPlannedLast(context.plan));
 
-/**
- * Lists the tasks that remove the action's field manager from the chart's objects that the rollout wrote, so that Helm
- * hits no field conflicts on them.
- */
-const listRemoveOwnFieldManagerTasks = (context: TaskContext, step: 'promote' | 'clean-up'): readonly Task[] => {
-  const { plan, stable, members } = context;
-  if (plan.helm === undefined) return [];
-  const refs = [
-    stable,
-    ...listStableRefs(context),
-    ...(plan.extensions ?? []),
-    ...listOwnChartConfig(context).map(({ kind, name }) => buildConfigMapOrSecretRef(context, kind, name)),
-    ...listOwnPortChanges(context).map(({ service }) => createObjectRef(SERVICE, stable.namespace, service)),
-  ];
-  if (step === 'promote') refs.push(...listChangesInPhases(context, 'before').map(({ ref }) => ref));
-  // Unless Helm runs last, this rollout still manages the routes and autoscalers, which are then not in the chart.
-  for (const { target } of isHelmPlannedLast(plan) ? members : [])
-    refs.push(...target.routes, ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []));
-  return withoutDuplicateRefs(refs).map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
-};
-
-const listHandFieldsToKubectlTasks = (context: TaskContext): readonly Task[] => {
-  const { plan, members } = context;
-  if (!plan.isKubectlServerSide) return [];
-  const refs = plan.changes.filter(({ action }) => action !== 'delete').map(({ ref }) => ref);
-  for (const { target } of members)
-    refs.push(...target.routes, ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []));
-  return withoutDuplicateRefs(refs).map((ref) => buildHandFieldsToKubectlTask(context, ref));
-};
+/** Lists the objects that the action writes itself, apart from stable, its routes and its autoscalers. */
+const listOwnWrites = (context: TaskContext): readonly ObjectRef[] => [
+  ...(context.plan.extensions ?? []),
+  ...listOwnChartConfig(context).map(({ kind, name }) => buildConfigMapOrSecretRef(context, kind, name)),
+  ...listOwnPortChanges(context).map(({ service }) => createObjectRef(SERVICE, context.stable.namespace, service)),
+];
 
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
   const { helm, migrations } = context.plan;
@@ -149,7 +126,7 @@ const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
 const listHelmTasks = (context: TaskContext): readonly Task[] => {
   const { helm } = context.plan;
   if (helm === undefined) return [];
-  return [...listRemoveOwnFieldManagerTasks(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
+  return [...listHandOverTasks(context, 'promote', listOwnWrites(context)), ...listHelmUpgradeTasks(context, helm)];
 };
 
 const listPromoteConfigTasks = (context: TaskContext): readonly Task[] => {
@@ -245,8 +222,7 @@ const listCleanUpTasks = (
     );
     tasks.push(...possiblyKeptChanges.map(({ ref }) => buildRemoveKeepPolicyTask(context, ref)));
   }
-  tasks.push(...listRemoveOwnFieldManagerTasks(context, 'clean-up'));
-  tasks.push(...listHandFieldsToKubectlTasks(context));
+  tasks.push(...listHandOverTasks(context, 'clean-up', listOwnWrites(context)));
   if (!isRolledBack) return tasks;
 
   if (earlyChanges.length > 0) tasks.push(buildReportObjectsLeftByRollbackTask(context, earlyChanges));
