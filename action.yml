@@ -255,7 +255,7 @@ inputs:
     description: Whether to set a status on the head commit.
     required: false
   pod-logs:
-    description: Where to show the canary's error logs and the last log lines of failing pods.
+    description: Where to show the canary's error logs and the last log lines and termination messages of failing pods.
     required: false
   services:
     description: Every Deployment that this commit releases, to report them in one comment.

@@ -16,7 +16,7 @@ const SCENARIO_TESTS = 'test/scenarios/part-*.test.ts';
  */
 const QUICK_ACCEPTANCE_TESTS = [
   'test/acceptance/{bad-release,commands,config,conflict,crash-points,engines,leaks,metrics-trouble}.test.ts',
-  'test/acceptance/{not-ready,plan,rollback,routers,rules,sweep,watchdog}.test.ts',
+  'test/acceptance/{not-ready,plan,rollback,routers,rules,secrets,sweep,watchdog}.test.ts',
   'test/acceptance/{application,application-cases,application-data,released-application,load}.test.ts',
   'test/acceptance/cancel-points.posix.test.ts',
   'test/explore/*.test.ts',

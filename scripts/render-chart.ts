@@ -4,11 +4,11 @@
 //
 //    node scripts/render-chart.ts HELM_FOLDER WORKSPACE NAMESPACE
 import { json } from 'node:stream/consumers';
+import { createSecretMasker } from '../src/config/secrets/masker.ts';
 import { createLocalTools } from '../src/system/tools.ts';
 import { createHelmClient } from '../src/whole-release/helm/client.ts';
 import { parseHelmCommand } from '../src/whole-release/helm/command.ts';
 import { helmFlagTakesValue } from '../src/whole-release/helm/flags.ts';
-import { createSecretMasker } from '../src/whole-release/secrets.ts';
 
 const [helmFolder = '', workspace = '', namespace = ''] = process.argv.slice(2);
 const { kubeconfig, lines, flags } = (await json(process.stdin)) as {

@@ -1,8 +1,10 @@
 import { connectToCluster, createCommandAdapters, createCommandHost } from '../bootstrap/compose.ts';
 import { getParsedSpec } from '../bootstrap/configure.ts';
 import { executeActionOrCliCommand } from '../bootstrap/execute.ts';
+import { withMaskedLog } from '../bootstrap/exits.ts';
 import { createReportingContext, type ReportingContext } from '../bootstrap/reporting.ts';
 import { finishInterruptedRun } from '../commands/dispatch.ts';
+import { createSecretMasker } from '../config/secrets/masker.ts';
 import { hasConfigPosition } from '../findings/position.ts';
 import { loadUnsentReports, saveUnsentReports, type UnsentReports } from '../github/outbox.ts';
 import { resendUnsentReports } from '../github/resend.ts';
@@ -150,7 +152,7 @@ const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
   ]);
   switch (finishResult.kind) {
     case 'finished':
-      return reportOutcome(run, reporting, finishResult.result, spec);
+      return reportOutcome(run, reporting, run.secrets.hide(finishResult.result), spec);
     case 'nothing':
       return 0;
     case 'failed':
@@ -170,18 +172,25 @@ const reportInternalError = (run: ActionProcess, error: unknown): number => {
   return 1;
 };
 
-const runMainOrPostStep = async (run: ActionProcess): Promise<number> => {
-  const postStepState = {
+const createWorkflowStep = (run: ActionProcess): WorkflowStep => {
+  const post = {
     saveRun: saveRunForPostStep,
     saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.temporary),
   };
-  const step = withActionInputs({ ...run, mask: registerSecrets, post: postStepState });
+  const step = withMaskedLog({ ...run, secrets: createSecretMasker(), mask: registerSecrets, post });
+  // A block is a rendered report, whose text is already masked. Masking it again could change a Role or a query.
+  return { ...step, log: { ...step.log, block: run.log.block } };
+};
+
+const runMainOrPostStep = async (run: WorkflowStep): Promise<number> => {
+  const step = withActionInputs(run);
   return run.isPost ? runPostStep(step) : runMainStep(step);
 };
 
 /** Runs the action's main or post step, then exits the process with the step's exit code. */
 export const runAction = async (run: ActionProcess): Promise<void> => {
-  const stepExitCode = await runMainOrPostStep(run).catch((error: unknown) => reportInternalError(run, error));
+  const step = createWorkflowStep(run);
+  const stepExitCode = await runMainOrPostStep(step).catch((error: unknown) => reportInternalError(step, error));
   // The process exits explicitly, because open keep-alive connections would keep the step running.
   process.stdout.write('', () => process.exit(stepExitCode));
 };

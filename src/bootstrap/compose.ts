@@ -37,9 +37,9 @@ import { findProxyForUrl } from '../system/http/proxy.ts';
 import { createLocalTools } from '../system/tools.ts';
 import { ok, problem } from '../util/units.ts';
 import { type Application, createApplication } from '../whole-release/application.ts';
-import { withMaskedPodLogs } from '../whole-release/secrets.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
 import { getParsedSpec, loadConfigurationForControllerMode, loadMemberConfiguration } from './configure.ts';
+import { withMaskedArguments, withMaskedSavedState, withRegisteredObjects } from './exits.ts';
 import { readCredentialFile } from './files/job-file.ts';
 import type { Invocation } from './invocation.ts';
 import { createInputRedactor, type ReportingContext, reportOtherJobsRolloutToGitHub } from './reporting.ts';
@@ -75,7 +75,7 @@ export const connectToCluster = (
   earlyWarnings.warn(connection.value.warnings);
   const logDelete = (text: string): void =>
     log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
-  return ok(withGuardedDeletes(connection.value, logDelete));
+  return ok(withRegisteredObjects(withGuardedDeletes(connection.value, logDelete), run.secrets));
 };
 
 export interface RunIds {
@@ -95,7 +95,7 @@ export const createCommandHost = (
   ids: RunIds,
 ): Host => {
   reporting.onConnected(cluster);
-  return {
+  const exits: Pick<Host, 'log' | 'reporters'> = {
     log: {
       entry: (entry) => {
         reporting.journal.add(entry);
@@ -103,6 +103,15 @@ export const createCommandHost = (
       },
       warning: run.log.warning,
     },
+    reporters: {
+      progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
+      reportOther: (rollout) => reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
+      notifier: reporting.notifier,
+      ...(run.watch && { watch: run.watch }),
+    },
+  };
+  return {
+    ...withMaskedArguments(exits, run.secrets),
     cancelled: run.cancelled,
     files: {
       readForController: () => getParsedSpec(loadConfigurationForControllerMode(run, 'followed')),
@@ -113,12 +122,6 @@ export const createCommandHost = (
       holder: { id: ids.holder, runUrl: run.context.runUrl },
       rolloutId: ids.rolloutId,
     },
-    reporters: {
-      progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
-      reportOther: (rollout) => reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
-      notifier: reporting.notifier,
-      ...(run.watch && { watch: run.watch }),
-    },
   };
 };
 
@@ -127,26 +130,23 @@ export const createCommandAdapters = (
   reporting: ReportingContext,
   spec: CommonSpec,
   cluster: ConnectedCluster,
-): Adapters => {
-  const files = createHelmOrApplyAdapter(run, spec, cluster);
-  return {
-    cluster: withMaskedPodLogs(cluster, files.secrets),
-    routers,
-    refused: UNSUPPORTED_ROUTERS,
-    checks: CLUSTER_CHECKS,
-    workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
-    workloads: WORKLOADS,
-    controllers: EXTERNAL_CONTROLLERS,
-    files,
-    ...createDeploymentAdapters(run, spec, cluster),
-    findMemberSettings: createMemberSettingsLookup(run, spec, cluster),
-    presets: PRESETS,
-    ...createWorkflowDependencies(run, reporting),
-    clock: systemClock,
-    openStateStore: (target) => openRolloutStateStore(cluster, target),
-    listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
-  };
-};
+): Adapters => ({
+  cluster,
+  routers,
+  refused: UNSUPPORTED_ROUTERS,
+  checks: CLUSTER_CHECKS,
+  workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
+  workloads: WORKLOADS,
+  controllers: EXTERNAL_CONTROLLERS,
+  files: createHelmOrApplyAdapter(run, spec, cluster),
+  ...createDeploymentAdapters(run, spec, cluster),
+  findMemberSettings: createMemberSettingsLookup(run, spec, cluster),
+  presets: PRESETS,
+  ...createWorkflowDependencies(run, reporting),
+  clock: systemClock,
+  openStateStore: (target) => withMaskedSavedState(openRolloutStateStore(cluster, target), run.secrets),
+  listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
+});
 
 const createDeploymentAdapters = (
   run: Invocation,
@@ -201,7 +201,7 @@ const createMemberSettingsLookup = (
 };
 
 export const createHelmOrApplyAdapter = (
-  { context, environment, namedPaths = [], log }: Invocation,
+  { context, environment, namedPaths = [], log, secrets }: Invocation,
   spec: CommonSpec,
   cluster: ConnectedCluster,
 ): Application =>
@@ -209,6 +209,7 @@ export const createHelmOrApplyAdapter = (
     cluster,
     clock: systemClock,
     spec: spec.application,
+    secrets,
     context: cluster.context,
     tools: createLocalTools({
       workspace: context.workspace ?? process.cwd(),

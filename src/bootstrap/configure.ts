@@ -131,6 +131,7 @@ const loadConfigText = (run: Invocation): RawConfigText => {
     readWorkspaceFile: readInputFile,
     isJobFile,
     findConversions: run.findConversions,
+    onManifestObjects: run.secrets.addObjects,
   };
 };
 

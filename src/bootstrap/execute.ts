@@ -51,7 +51,7 @@ export const executeActionOrCliCommand = async (
   }
   if (config.kind === 'release') {
     const result = await authoriseAndRunRelease(run, reporting, config.spec, ids);
-    return { reporting, spec: config.spec, result };
+    return { reporting, spec: config.spec, result: run.secrets.hide(result) };
   }
   const commandName = run.inputs.values['command'] ?? 'run';
   const result = await replyWithRejection(run, reporting, commandName, buildInvalidConfigRejection(config.issues));
@@ -117,8 +117,9 @@ const replyWithRejection = async (
   run: Invocation,
   reporting: ReportingContext,
   commandName: string,
-  outcome: RunOutcome,
+  rejection: RunOutcome,
 ): Promise<JobResult> => {
+  const outcome = run.secrets.hide(rejection);
   if (commandName !== 'run' && commandName !== 'plan')
     await reporting.timeouts.withShortTimeouts(() =>
       openCommandReplyThread(run, reporting, commandName).conclude(outcome),
@@ -137,7 +138,9 @@ const runControlCommandAndReply = async (
   ids: RunIds,
 ): Promise<JobResult> => {
   const thread = openCommandReplyThread(run, reporting, spec.command);
-  const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.acknowledge());
+  const result = run.secrets.hide(
+    await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.acknowledge()),
+  );
   await reporting.timeouts.withShortTimeouts(() => thread.conclude(result.outcome));
   return { ...result, outcome: await reporting.fleet.writeStatusPage(spec, result.outcome) };
 };

@@ -1,4 +1,5 @@
 // The types that the GitHub Action and the CLI pass to the code that they share.
+import type { SecretMasker } from '../config/secrets/masker.ts';
 import type { RunContext } from '../github/context.ts';
 import type { UnsentReports } from '../github/outbox.ts';
 import type { createClusterClient } from '../kube/client/cluster.ts';
@@ -27,6 +28,8 @@ export interface Invocation {
   readonly inputs: InvocationInputs;
   readonly log: FrontEndLog;
   readonly cancelled: AbortSignal;
+  /** The secrets of this process, which `exits.ts` hides. */
+  readonly secrets: SecretMasker;
   /** Masks secrets that are obtained at run time, such as exchanged OIDC tokens, in all further output. */
   readonly mask: (secrets: readonly string[]) => void;
   /**

@@ -37,7 +37,7 @@ export const readReleaseHistory = async (invocation: Invocation): Promise<Result
   const searched = buildSearchScope(cluster, { ...spec, namespace });
   const signal = AbortSignal.any([run.cancelled, AbortSignal.timeout(READ_TIMEOUT_MS)]);
   const releases = await listReleaseRecords(cluster, searched.namespace, searched.deployments, signal);
-  if (releases.kind === 'ok') return ok({ searched, releases: releases.value });
-  const finding = toApiErrorFinding(releases, 'the release history', cluster.server);
+  if (releases.kind === 'ok') return ok({ searched, releases: run.secrets.hide(releases.value) });
+  const finding = run.secrets.hide(toApiErrorFinding(releases, 'the release history', cluster.server));
   return problem(buildRejectionFromFindings([finding], { namespace: searched.namespace, deployment, images: [] }));
 };

@@ -1,6 +1,7 @@
 // Builds the `Invocation` (inputs, context, log and cluster connection) for a CLI command.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { withMaskedLog } from '../bootstrap/exits.ts';
 import type { FrontEndLog, Invocation } from '../bootstrap/invocation.ts';
 import { DEFAULT_CONFIG_PATHS } from '../config/text/path.ts';
 import { type RunContext, readRunContext } from '../github/context.ts';
@@ -104,23 +105,25 @@ interface InvocationOptions {
   readonly workspace: string;
   readonly environment: EnvironmentVariables;
   readonly terminal: Terminal;
+  readonly secrets: Invocation['secrets'];
   readonly cancelled: AbortSignal;
 }
 
 export const createCliInvocation = (options: InvocationOptions): Invocation => {
-  const { command, parsed, flags, workspace, environment, terminal, cancelled } = options;
+  const { command, parsed, flags, workspace, environment, terminal, secrets, cancelled } = options;
   const { values, namedPaths } = flags;
-  return {
+  return withMaskedLog({
     environment,
     context: buildCliRunContext(environment, workspace),
     inputs: { values: { ...values, command }, unknown: [] },
     log: createTerminalLog(terminal, options.name, parsed['verbose'] === true),
     cancelled,
+    secrets,
     mask: terminal.mask,
     namedPaths,
     connect: createCachedClusterConnector(parsed, terminal.isInteractive),
     skipsGitHub: !('github-token' in values) && values['comment'] !== 'true' && values['commit-status'] !== 'true',
-  };
+  });
 };
 
 /** Returns a copy of the invocation with some inputs overridden, such as `command`. */

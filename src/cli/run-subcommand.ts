@@ -1,5 +1,6 @@
 // Reads the inputs of a parsed command line, and runs its subcommand.
 
+import { createSecretMasker, type SecretMasker } from '../config/secrets/masker.ts';
 import { listInputSecrets } from '../config/secrets/secrets.ts';
 import { getErrorMessage } from '../util/format.ts';
 import { EXIT_CODES } from './exit-codes.ts';
@@ -15,6 +16,7 @@ const readInputsAndRun = async (
   subcommand: Subcommand,
   parsedOptions: ParsedOptions,
   terminal: Terminal,
+  secrets: SecretMasker,
 ): Promise<number> => {
   const environment = process.env;
   const workspace = findWorkspaceRoot(process.cwd());
@@ -34,6 +36,7 @@ const readInputsAndRun = async (
     workspace,
     environment,
     terminal,
+    secrets,
     cancelled,
   });
   for (const warning of flags.warnings) run.log.warning(warning);
@@ -51,12 +54,13 @@ export const runSubcommand = async (
   parsedOptions: ParsedOptions,
 ): Promise<number> => {
   const terminal = createTerminal(process.env);
+  const secrets = createSecretMasker();
   try {
-    return await readInputsAndRun(name, subcommand, parsedOptions, terminal);
+    return await readInputsAndRun(name, subcommand, parsedOptions, terminal, secrets);
   } catch (error) {
     terminal.draw(null);
-    terminal.err(`Internal error: ${getErrorMessage(error)}. Please report this bug`, 'red');
-    if (error instanceof Error && parsedOptions['verbose'] === true) terminal.err(error.stack ?? '');
+    terminal.err(`Internal error: ${secrets.hide(getErrorMessage(error))}. Please report this bug`, 'red');
+    if (error instanceof Error && parsedOptions['verbose'] === true) terminal.err(secrets.hide(error.stack ?? ''));
     return EXIT_CODES.needsAttention;
   }
 };

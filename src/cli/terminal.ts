@@ -2,6 +2,7 @@
 
 import { styleText } from 'node:util';
 import { createLogUpdate } from 'log-update';
+import { isOrdinaryWord } from '../config/secrets/known-values.ts';
 import { selectSecretsForSubstringMasking } from '../config/secrets/secrets.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { revealInvisibleCharacters } from '../report/escape.ts';
@@ -36,9 +37,12 @@ const createColorizer = (stream: NodeJS.WriteStream, environment: EnvironmentVar
     ? (style, text) => styleText(style, text, { validateStream: false })
     : (_, text) => text;
 
-/** No GitHub runner masks the CLI's output, so whole secrets are redacted here as well as their fragments. */
+/**
+ * No GitHub runner masks the CLI's output, so the secrets in its inputs are redacted here. A word such as `true` is left
+ * to `bootstrap/exits.ts`, because replacing it here would break JSON output.
+ */
 const createSecretRedactor = (secrets: readonly string[]): ((text: string) => string) => {
-  const longestFirst = secrets.toSorted((a, b) => b.length - a.length);
+  const longestFirst = secrets.filter((secret) => !isOrdinaryWord(secret)).sort((a, b) => b.length - a.length);
   const redactFragments = createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets));
   return (text) => redactFragments(longestFirst.reduce((rest, secret) => rest.replaceAll(secret, '***'), text));
 };

@@ -52,6 +52,7 @@ const buildCommandDependencies = (
 ): Adapters & JobDependencies & FollowContext => ({
   ...adapters,
   application: createApplicationDriver(adapters.files),
+  hideSecrets: adapters.files.secrets.hide,
   holder: identity.holder,
   run: identity.run,
   cancelled,

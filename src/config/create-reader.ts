@@ -41,6 +41,7 @@ export interface RawConfigText {
    */
   readonly isJobFile?: (path: string) => boolean;
   readonly findConversions?: FindConversions | undefined;
+  readonly onManifestObjects?: ConfigReader['onManifestObjects'];
   /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
   readonly hasExternalController?: boolean;
   /** Set when validating the config file for another environment or service, whose job may set more inputs. */
@@ -83,6 +84,7 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
     readWorkspaceFile: text.readWorkspaceFile ?? (() => ({ kind: 'missing' })),
     isJobFile: text.isJobFile ?? (() => false),
     findConversions: text.findConversions ?? (() => undefined),
+    onManifestObjects: text.onManifestObjects,
     hasExternalController: text.hasExternalController === true,
     hasTypeError: (path) => typeErrorPaths.has(path),
   };

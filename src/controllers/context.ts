@@ -22,6 +22,8 @@ export interface FollowContext
     | 'readsLogs'
   > {
   readonly controllers: readonly ExternalController[];
+  /** Hides secrets in the release's annotation, which later jobs print. */
+  readonly hideSecrets: (note: ReleaseNote) => ReleaseNote;
   /** The workflow run that this job belongs to. */
   readonly run: RunInfo;
   /**

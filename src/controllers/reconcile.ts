@@ -290,11 +290,7 @@ const readCanaryPodFailureDetails = async (
   { phase, reason }: Rollout,
 ): Promise<readonly PodNote[]> => {
   if (phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted) return [];
-  return readFailedPodStatesAndLogs(
-    input.cluster,
-    listControllerVersionPods(snapshot, 'canary'),
-    AbortSignal.timeout(5_000),
-  );
+  return readFailedPodStatesAndLogs(input, listControllerVersionPods(snapshot, 'canary'), AbortSignal.timeout(5_000));
 };
 
 /**

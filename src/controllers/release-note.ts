@@ -24,6 +24,7 @@ import {
   stringMapSchema,
   textSchema,
 } from '../model/schema.ts';
+import type { FollowContext } from './context.ts';
 
 const { run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges } = planSchema.shape;
 const { asked, steps, reason } = rolloutSchema.shape;
@@ -96,6 +97,7 @@ const buildAnnotationPatch = (
  * annotation if `note` is null.
  */
 export const buildControllerReleaseNotePatch = (
+  { hideSecrets }: Pick<FollowContext, 'hideSecrets'>,
   ref: ObjectRef,
   object: KubeObject,
   note: ReleaseNote | null,
@@ -104,7 +106,7 @@ export const buildControllerReleaseNotePatch = (
     ref,
     object,
     RELEASE_NOTE_ANNOTATION,
-    note === null ? null : serializeControllerReleaseNote(note),
+    note === null ? null : serializeControllerReleaseNote(hideSecrets(note)),
   );
 
 /**

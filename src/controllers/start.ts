@@ -209,7 +209,7 @@ const replaceControllerReleaseNote = async (
     if (previousNote !== null) requests.push(...buildUndoCommandRequests(freshSnapshot, previousNote));
     if (previousRelease !== null && isTrackedReleasePromoted(previousRelease))
       requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, previousRelease.note.run));
-    requests.push(buildControllerReleaseNotePatch(ref, object, note));
+    requests.push(buildControllerReleaseNotePatch(input, ref, object, note));
     if (readCommandAnnotation(object) !== null && !note.revision.wasThere)
       requests.push(buildCommandAnnotationRemovalPatch(ref, object));
     return requests;

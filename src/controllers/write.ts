@@ -69,14 +69,14 @@ export const saveControllerReleaseNote = (
   updateControllerObject(input, snapshot, ({ ref, object }, savedNote) => {
     if (savedNote !== null && isReleaseRecordForRevision(savedNote, note.revision))
       return [
-        buildControllerReleaseNotePatch(ref, object, {
+        buildControllerReleaseNotePatch(input, ref, object, {
           ...withMergedCommands(note, savedNote),
           ...pickNotifierState(savedNote),
         }),
       ];
     return savedNote !== null && savedNote.startedAt > note.startedAt
       ? []
-      : [buildControllerReleaseNotePatch(ref, object, note)];
+      : [buildControllerReleaseNotePatch(input, ref, object, note)];
   });
 
 /**
@@ -106,7 +106,7 @@ export const cleanUpControllerObject = async (
     const requests = [...buildUndoCommandRequests(freshSnapshot, savedNote)];
     if (isTrackedReleasePromoted(release))
       requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, savedNote.run));
-    if (!keepsNote) requests.push(buildControllerReleaseNotePatch(ref, object, null));
+    if (!keepsNote) requests.push(buildControllerReleaseNotePatch(input, ref, object, null));
     return requests;
   });
   if (writeProblem === null) return release;
@@ -212,7 +212,7 @@ export const saveNotifierState = async (
     toCanonicalJson(readControllerReleaseNote(snapshot.object)?.memos ?? {}) === toCanonicalJson(memos);
   if (isAlreadySaved || Object.keys(memos).length === 0) return;
   await updateControllerObject(input, snapshot, ({ ref, object }, savedNote) =>
-    savedNote?.id === note.id ? [buildControllerReleaseNotePatch(ref, object, { ...savedNote, memos })] : [],
+    savedNote?.id === note.id ? [buildControllerReleaseNotePatch(input, ref, object, { ...savedNote, memos })] : [],
   );
 };
 

@@ -2,6 +2,9 @@
  * Makes untrusted text safe to display, such as names, images, metric values, pod logs and messages from other systems.
  * All text in a report passes through this module, so that callers cannot forget to escape it.
  */
+import { truncateWithEllipsis } from '../util/shorten.ts';
+
+export { truncateWithEllipsis };
 
 /**
  * Matches invisible Unicode characters: control, bidirectional, zero-width, tag and filler characters, and line
@@ -28,15 +31,6 @@ export const revealInvisibleCharacters = (text: string): string =>
     .replace(ANSI_COLOUR_CODES, '')
     .replace(/\r\n?/g, '\n')
     .replace(INVISIBLE_CHARACTERS, formatCodePoint);
-
-/** Truncates a text to `limit` UTF-16 code units, ending in `…`. A surrogate pair is never split. */
-export const truncateWithEllipsis = (text: string, limit: number): string => {
-  if (text.length <= limit) return text;
-  const end = limit - 1;
-  const lastCodeUnit = text.charCodeAt(end - 1);
-  const splitsSurrogatePair = lastCodeUnit >= 0xd800 && lastCodeUnit <= 0xdbff;
-  return `${text.slice(0, splitsSurrogatePair ? end - 1 : end)}…`;
-};
 
 /**
  * Makes a text a single, bounded line without invisible characters, for places without markup such as commit statuses,

@@ -6,7 +6,7 @@ const MIN_SECRET_LENGTH = 4;
  */
 const FRAGMENT_LENGTH = 12;
 
-const MASK = '***';
+export const MASK = '***';
 
 /**
  * Creates a function that replaces every secret, and every fragment of one, with `***`. Fragments matter because

@@ -28,3 +28,15 @@ export const shortenMessage = (message: string, images: readonly string[] = []):
   const longest = clauses.findLast(isOutsideBracketsAndQuotes) ?? '';
   return longest.length >= MIN_SHORT_MESSAGE_LENGTH ? longest : `${start.replace(/ \S{0,30}$/, '').toWellFormed()}…`;
 };
+
+/**
+ * Truncates a text to `limit` UTF-16 code units, without splitting a surrogate pair. The final `…` also lets the secret
+ * masker recognise a secret that was cut.
+ */
+export const truncateWithEllipsis = (text: string, limit: number): string => {
+  if (text.length <= limit) return text;
+  const end = limit - 1;
+  const lastCodeUnit = text.charCodeAt(end - 1);
+  const splitsSurrogatePair = lastCodeUnit >= 0xd800 && lastCodeUnit <= 0xdbff;
+  return `${text.slice(0, splitsSurrogatePair ? end - 1 : end)}…`;
+};

@@ -1,4 +1,6 @@
 // Loads and caches the Helm chart or manifests that a workflow job names in its `helm`, `apply` or `migrations` input.
+
+import type { SecretMasker } from '../config/secrets/masker.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ApplicationSpec, GeneratedDocument } from '../model/application.ts';
@@ -16,7 +18,6 @@ import {
 import { createHelmClient, type HelmClient } from './helm/client.ts';
 import { parseHelmCommand } from './helm/command.ts';
 import type { HelmRelease } from './helm/release.ts';
-import { createSecretMasker, type SecretMasker } from './secrets.ts';
 import {
   computeReleaseDigest,
   loadManifests,
@@ -83,7 +84,7 @@ export interface Application {
   readRevision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;
 }
 
-export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec' | 'tools'> {
+export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec' | 'secrets' | 'tools'> {
   /** The name of the kubeconfig context in use. */
   readonly context: string | null;
   /** Writes a line only to the job's log, never to a report. */
@@ -100,12 +101,12 @@ export const createApplication = ({
   cluster,
   clock,
   spec,
+  secrets,
   tools,
   context,
   logOnly,
 }: ApplicationOptions): Application => {
   const command = spec?.helm == null ? null : parseHelmCommand(spec.helm, tools.environment, context);
-  const secrets = createSecretMasker();
   if (command?.ok) secrets.addCommand(command.value);
   const clients = new Map<string, HelmClient>();
   const revisions = new Map<number, InstalledRevision>();

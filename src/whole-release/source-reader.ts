@@ -1,5 +1,5 @@
+import type { SecretMasker } from '../config/secrets/masker.ts';
 import type { Tools } from '../ports/application.ts';
-import type { SecretMasker } from './secrets.ts';
 
 /** The dependencies for reading a Helm chart or manifests. */
 export interface SourceReader {

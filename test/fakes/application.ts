@@ -1,3 +1,4 @@
+import { createSecretMasker } from '../../src/config/secrets/masker.ts';
 import type { Program, ProgramResult, Tools } from '../../src/ports/application.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
@@ -32,6 +33,7 @@ export const createEmptyApplication = (cluster: Cluster, clock: Clock): Applicat
     cluster,
     clock,
     spec: undefined,
+    secrets: createSecretMasker(),
     context: null,
     logOnly: () => undefined,
     tools: createFakeTools(() => ({ kind: 'not-installed' })),

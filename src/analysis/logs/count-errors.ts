@@ -5,10 +5,7 @@ import { findErrorEvents, parseLogLines } from './error-events.ts';
 
 /** Each read gets at most this many of a container's newest lines. */
 export const MAX_LINES_PER_READ = 2_000;
-/**
- * A response of this size has probably been cut at the client's limit of 2 MiB. The margin allows for secrets that were
- * masked after the cut.
- */
+/** A response of this size has probably been cut at the client's limit of 2 MiB. */
 const MIN_CUT_RESPONSE_BYTES = 1.9 * 1024 * 1024;
 
 export interface LogPeriod {

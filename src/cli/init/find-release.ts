@@ -7,7 +7,6 @@ import { describeManagingTool, findManagingTool } from '../../kube/objects/owner
 import { createLocalTools } from '../../system/tools.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { readLastAppliedConfig } from '../../whole-release/objects/apply.ts';
-import { createSecretMasker } from '../../whole-release/secrets.ts';
 import type { SourceReader } from '../../whole-release/source-reader.ts';
 import type { CliContext } from '../subcommand.ts';
 import { hasCommitSha, replaceWorkflowExpressions } from '../workflow-steps.ts';
@@ -21,9 +20,8 @@ import type { StopReason } from './shared.ts';
 const NO_SETUP: ReleaseSetup = { inputs: {}, deployments: [], repositories: [], acceptsDigest: false, guesses: [] };
 
 const createSourceReader = ({ workspace, run, terminal }: CliContext, cluster: ConnectedCluster): SourceReader => {
-  const { environment, namedPaths = [] } = run;
+  const { environment, namedPaths = [], secrets } = run;
   const { exportKubeconfig } = cluster;
-  const secrets = createSecretMasker();
   return {
     secrets,
     tools: createLocalTools({ workspace, temporary: null, environment, namedPaths, exportKubeconfig }),

@@ -729,7 +729,8 @@ const INPUT_TABLE = [
         allowed: ['summary', 'comment', 'off'],
         defaultDescription: '`summary`, or `off` in public repositories',
         example: 'comment',
-        description: "Where to show the canary's error logs and the last log lines of failing pods.",
+        description:
+          "Where to show the canary's error logs and the last log lines and termination messages of failing pods.",
       }),
       defineInput({
         name: 'services',

@@ -1,5 +1,6 @@
 import { buildWholeInputPosition } from '../../findings/position.ts';
 import type { FindConversions } from '../../kube/manifests/read.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import { getOwnValue } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { getInputDefinition, type InputChoice, type InputName, type InputNameWith } from '../inputs/inputs.ts';
@@ -26,6 +27,8 @@ export interface ConfigReader extends ConfigReporter {
   readonly readWorkspaceFile: (path: string) => WorkspaceFileResult;
   readonly isJobFile: (path: string) => boolean;
   readonly findConversions: FindConversions;
+  /** Receives the objects of `manifest`, because the spec does not keep the data of its Secrets. */
+  readonly onManifestObjects?: ((objects: readonly KubeObject[]) => void) | undefined;
   /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
   readonly hasExternalController?: boolean;
 }

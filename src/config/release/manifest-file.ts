@@ -1,5 +1,6 @@
 // Reads the file that `manifest` names, and explains a path that is not one file in the workspace.
 
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 import { type ConfigReader, getValidInput } from '../reader/fields.ts';
 import { describeMissingFile, findContentInsteadOfPathProblem, findWorkspacePathProblem } from '../text/path.ts';
@@ -48,6 +49,7 @@ export const readManifestFileObjects = (reader: ConfigReader): ManifestFile | nu
     return reject(explainFolderPassedAsManifest(path, result.inside ?? [], result.why, reader));
 
   const { objects, issues } = parseManifestObjects(path, result.text, reader);
+  reader.onManifestObjects?.((objects ?? []).map(({ content }) => content as KubeObject));
   for (const { at, message, rule } of issues) reader.report(at, message, rule);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };

@@ -2,6 +2,7 @@
 
 import type { CallProblem, CallResult, FieldConflict } from '../../ports/cluster.ts';
 import { isRecord, parseJson, type UnknownRecord } from '../../util/shape.ts';
+import { truncateWithEllipsis } from '../../util/shorten.ts';
 import type { ApiCall, ApiResponse } from './transport.ts';
 
 interface StatusCause {
@@ -22,7 +23,7 @@ interface StatusBody {
 const QUOTED_OBJECT = /(?: ?"" is invalid: patch: )?Invalid value: "(?:\{|map\[)[^"\\]*(?:\\.[^"\\]*)*(?:": |"?$)/gs;
 
 const sanitizeStatusMessage = (message: unknown): string =>
-  typeof message === 'string' ? message.replace(QUOTED_OBJECT, '').slice(0, 2000) : '';
+  typeof message === 'string' ? truncateWithEllipsis(message.replace(QUOTED_OBJECT, ''), 2000) : '';
 
 /** Parses a response body as a Kubernetes Status object. Returns null if the body is anything else. */
 export const parseKubeStatus = (body: string): StatusBody | null => {

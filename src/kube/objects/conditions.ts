@@ -15,7 +15,16 @@ export const isConditionTrue = (condition: UnknownRecord | null): boolean => con
 export const isReadyConditionTrue = (object: KubeObject): boolean =>
   isConditionTrue(findStatusCondition(object['status'], 'Ready'));
 
+/**
+ * Knative copies a container's termination message into its conditions, where `pod-logs` would not cover it (source:
+ * knative/serving, `RevisionContainerExitingMessage`).
+ */
+const QUOTED_TERMINATION_MESSAGE = /(?<=Container failed) with: .*/s;
+
 /** Formats a condition or a container state as `Reason: message`. Returns an empty string if it has neither. */
 export const formatReasonAndMessage = (
   source: { readonly reason?: unknown; readonly message?: unknown } | null | undefined,
-): string => [asString(source?.reason), asString(source?.message)].filter(Boolean).join(': ');
+): string =>
+  [asString(source?.reason), asString(source?.message)?.replace(QUOTED_TERMINATION_MESSAGE, '')]
+    .filter(Boolean)
+    .join(': ');

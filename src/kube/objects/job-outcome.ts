@@ -1,5 +1,6 @@
 import type { JobOutcome } from '../../model/checks.ts';
 import type { UnknownRecord } from '../../util/shape.ts';
+import { truncateWithEllipsis } from '../../util/shorten.ts';
 import { asBuiltInKind, type ContainerStatus } from './built-in.ts';
 import { findStatusCondition, formatReasonAndMessage, isConditionTrue } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
@@ -14,7 +15,7 @@ const PERMANENT_WAITING_REASONS: readonly unknown[] = ['InvalidImageName', 'ErrI
 const createJobOutcome = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
   kind: 'job',
   state,
-  why: why?.replace(/[\s\p{C}]+/gu, ' ').slice(0, MAX_REASON_LENGTH) ?? null,
+  why: why && truncateWithEllipsis(why.replace(/[\s\p{C}]+/gu, ' '), MAX_REASON_LENGTH),
 });
 
 /**

@@ -1,4 +1,5 @@
 import { asCount } from '../../util/shape.ts';
+import { truncateWithEllipsis } from '../../util/shorten.ts';
 import type { ContainerStatus } from './built-in.ts';
 import { isReadyConditionTrue } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
@@ -74,5 +75,5 @@ export const findContainerThatCannotStart = (
 export const findPermanentStartFailure = (pods: readonly KubeObject[]): string | null => {
   const container = findContainerThatCannotStart(pods);
   if (container === null) return null;
-  return `container ${container.name}: ${container.reason}`.slice(0, MAX_POD_ERROR_LENGTH);
+  return truncateWithEllipsis(`container ${container.name}: ${container.reason}`, MAX_POD_ERROR_LENGTH);
 };

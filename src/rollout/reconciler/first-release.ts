@@ -383,11 +383,9 @@ const rollBackFirstRelease = async (
   created: CreatedDeployment,
   { code, why, pods: failedPods }: ReadinessFailure,
 ): Promise<FirstReleaseEnd> => {
-  const pods = await readFailedPodStatesAndLogs(
-    input.cluster,
-    failedPods,
-    AbortSignal.timeout(POD_NOTES_TIMEOUT_MS),
-  ).catch(() => []);
+  const pods = await readFailedPodStatesAndLogs(input, failedPods, AbortSignal.timeout(POD_NOTES_TIMEOUT_MS)).catch(
+    () => [],
+  );
   const removal = await deleteCreatedDeploymentUnlessChanged(input, created);
   const prefix = `${why}. ${formatObjectRef(created.ref)}`;
   if (!removal.ok) {

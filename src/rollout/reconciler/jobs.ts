@@ -19,6 +19,7 @@ import { getStateOwner } from '../../model/group.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Effect, Rollout } from '../../model/rollout.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
+import { truncateWithEllipsis } from '../../util/shorten.ts';
 import { findFailedCheck } from '../machine/phases/workflows.ts';
 import type { ReconcileContext } from './context.ts';
 import { buildWorkflowInputs } from './workflow-checks.ts';
@@ -39,7 +40,7 @@ export const buildJobPlaceholderValues = (plan: Plan, step: number): Readonly<Re
  */
 const toCheckErrorOutcome = ({ kind, message }: CallProblem): WorkflowOutcome => ({
   kind: 'unasked',
-  why: message.slice(0, MAX_ERROR_LENGTH),
+  why: truncateWithEllipsis(message, MAX_ERROR_LENGTH),
   final: kind === 'invalid' || (kind === 'forbidden' && !message.includes('exceeded quota')),
 });
 

@@ -11,7 +11,6 @@ import type { Rollout } from '../../model/rollout.ts';
 import type { VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { listFailedJobCheckPods } from './jobs.ts';
-import { hideSecretsInLogLine } from './log-secrets.ts';
 import { readObjectsIntoCache } from './observe.ts';
 import { listContainerStates, readFailedPodStatesAndLogs, sortPodsWorstFirst } from './pod-notes.ts';
 
@@ -40,7 +39,7 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
     if (read.kind === 'failed') return { pods: [] };
     const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.listPods(read.cache, target, 'canary'))];
     const [pods, diagnostics] = await Promise.all([
-      rollout.phase === 'rolling-back' ? readFailedPodStatesAndLogs(cluster, failedPods, signal) : [],
+      rollout.phase === 'rolling-back' ? readFailedPodStatesAndLogs(context, failedPods, signal) : [],
       // A cancelled job skips the diagnostics, because it has only seconds left.
       cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.cache, AbortSignal.any([signal, cancelled])),
     ]);
@@ -77,8 +76,7 @@ export const readPodDiagnostics = async (
   ]);
   // Stable's logs are read only if the canary logged errors that must be compared with them.
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
-  const groups = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
-  const errors = groups.map((group) => ({ ...group, line: hideSecretsInLogLine(group.line) }));
+  const errors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
   return { weight: rollout.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
 };
 

@@ -2,9 +2,10 @@
 
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { createObjectRef, type KubeObject, POD } from '../../kube/objects/objects.ts';
-import type { Cluster } from '../../ports/cluster.ts';
+import { listContainerStatuses } from '../../kube/objects/pods.ts';
 import type { PodNote } from '../../ports/reporter.ts';
-import { hideSecretsInLogLine } from './log-secrets.ts';
+import { asString } from '../../util/shape.ts';
+import type { JobDependencies } from './context.ts';
 
 const MAX_PODS = 3;
 const MAX_LOG_LINES = 20;
@@ -24,22 +25,36 @@ const countPodProblems = (pod: KubeObject): number =>
 export const sortPodsWorstFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
   pods.toSorted((a, b) => countPodProblems(b) - countPodProblems(a));
 
-/** Reads the container states and last log lines of the first three pods. */
+type PodLogReader = Pick<JobDependencies, 'cluster' | 'readsLogs'>;
+
+/** Reads the container states of the first three pods, and their last output unless `pod-logs` is off. */
 export const readFailedPodStatesAndLogs = (
-  cluster: Cluster,
+  reader: PodLogReader,
   pods: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<readonly PodNote[]> =>
-  Promise.all(pods.slice(0, MAX_PODS).map((pod) => readPodStateAndLog(cluster, pod, signal)));
+  Promise.all(pods.slice(0, MAX_PODS).map((pod) => readPodStateAndLog(reader, pod, signal)));
 
-const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: AbortSignal): Promise<PodNote> => {
+const splitLines = (text: string): readonly string[] => text.split(/\r?\n/).filter((line) => line.trim() !== '');
+
+const listTerminationMessageLines = (pod: KubeObject): readonly string[] =>
+  listContainerStatuses(pod).flatMap(({ state, lastState }) => {
+    const terminated = state?.terminated ?? lastState?.terminated;
+    return terminated?.exitCode === 0 ? [] : splitLines(asString(terminated?.message) ?? '');
+  });
+
+const readPodStateAndLog = async (
+  { cluster, readsLogs = true }: PodLogReader,
+  pod: KubeObject,
+  signal: AbortSignal,
+): Promise<PodNote> => {
   const states = listContainerStates(pod);
   const worstContainer = states.find(({ isHealthy }) => !isHealthy) ?? states[0];
   const note = {
     pod: pod.metadata.name,
     state: states.map(({ name, text, restarts }) => `${name}: ${text}, ${restarts} restarts`).join('; '),
   };
-  if (worstContainer === undefined) return { ...note, lines: [] };
+  if (worstContainer === undefined || !readsLogs) return { ...note, lines: [] };
   const ref = createObjectRef(POD, pod.metadata.namespace ?? '', pod.metadata.name);
   const logs = await cluster.readLogs(
     ref,
@@ -48,9 +63,11 @@ const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: Abo
     worstContainer.restarts > 0 && !worstContainer.isHealthy,
     signal,
   );
-  if (logs.kind !== 'ok') return { ...note, lines: [] };
-  const lines = logs.value.split(/\r?\n/).filter((line) => line.trim() !== '');
-  return { ...note, lines: lines.slice(-MAX_LOG_LINES).map(hideSecretsInLogLine) };
+  const logLines = logs.kind === 'ok' ? splitLines(logs.value) : [];
+  // With `terminationMessagePolicy: FallbackToLogsOnError`, the termination message repeats the end of the log.
+  const messageLines = listTerminationMessageLines(pod);
+  const repeatsLog = logLines.at(-1)?.endsWith(messageLines.at(-1) ?? '') === true;
+  return { ...note, lines: [...logLines, ...(repeatsLog ? [] : messageLines)].slice(-MAX_LOG_LINES) };
 };
 
 export const listContainerStates = (pod: KubeObject): readonly ContainerState[] =>

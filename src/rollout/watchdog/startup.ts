@@ -7,11 +7,13 @@ import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { StageProgress } from '../../model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../ports/watchdog.ts';
+import { truncateWithEllipsis } from '../../util/shorten.ts';
 import { getWatchdogJobRef } from './job.ts';
 
 const MAX_MESSAGE_LENGTH = 300;
 
-const toShortSingleLine = (text: string): string => text.replace(/[\s\p{C}]+/gu, ' ').slice(0, MAX_MESSAGE_LENGTH);
+const toShortSingleLine = (text: string): string =>
+  truncateWithEllipsis(text.replace(/[\s\p{C}]+/gu, ' '), MAX_MESSAGE_LENGTH);
 
 const describeWatchdogStartDelay = ({ watchdog }: Plan, pods: readonly KubeObject[], lastLine: string): string => {
   if (pods.length === 0)

@@ -122,7 +122,7 @@ export const buildObjectErrorFinding = (
   error: CallProblem,
 ): Finding => {
   const apiFinding = toApiErrorFinding(error, formatObjectName(ref), application.cluster.server);
-  const message = `${formatObjectName(ref)}: ${application.secrets.hideValues(error.kind === 'invalid' ? error.message : apiFinding.message)}`;
+  const message = `${formatObjectName(ref)}: ${error.kind === 'invalid' ? error.message : apiFinding.message}`;
   if (apiFinding.rule !== 'api-rejected') return { ...apiFinding, message };
   const isImmutable = isJobKind(ref) && error.message.includes('immutable');
   const advice = isImmutable

@@ -225,7 +225,7 @@ const waitForMigrationEnd = async (
       `${name} was replaced by another ${ref.kind} of that name before its result was read`,
     );
   const { state, why, isRunning } = await readMigrationRunState(context.application, live);
-  const cause = why === null ? '' : ` (${context.application.secrets.hideValues(why)})`;
+  const cause = why === null ? '' : ` (${why})`;
   if (state === 'passed') {
     context.log(`${name} completed`);
     return TASK_DONE;

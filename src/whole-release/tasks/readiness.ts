@@ -53,7 +53,7 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     const permanentFailure =
       elapsedMs < STARTUP_GRACE_MS ? null : findPermanentStartFailure(pods.filter(runsCurrentImages));
     const podProblem = permanentFailure ?? describeWhyPodIsPending(pods);
-    const why = `${readiness.why}${podProblem === null ? '' : `; ${context.application.secrets.hideValues(podProblem)}`}`;
+    const why = `${readiness.why}${podProblem === null ? '' : `; ${podProblem}`}`;
     if (readiness.kind === 'failed' || permanentFailure !== null)
       return createTaskFailure(code, `${name} did not become ready (${why})`);
     if (elapsedMs >= limitMs)

@@ -57,8 +57,8 @@ export const createApiTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_
 export const buildTaskKey = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;
 
-export const toTaskErrorResult = ({ application }: TaskContext, ref: ObjectRef, error: CallProblem): TaskResult => {
-  const text = `${formatObjectName(ref)}: ${application.secrets.hideValues(error.message)}`;
+export const toTaskErrorResult = (_context: TaskContext, ref: ObjectRef, error: CallProblem): TaskResult => {
+  const text = `${formatObjectName(ref)}: ${error.message}`;
   if (error.kind === 'forbidden') return createTaskFailure('forbidden', text);
   return error.kind === 'invalid' ? createTaskFailure('refused-by-cluster', text) : { kind: 'unreachable', why: text };
 };

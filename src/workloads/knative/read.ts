@@ -85,7 +85,7 @@ export const isRevisionScaledToZero = (cache: ObjectCache, target: Target, versi
 };
 
 /**
- * Formats a condition that is not true, such as `ExitCode1: Container failed with: …`. Returns null if the condition is
+ * Formats a condition that is not true, such as `ExitCode1: Container failed`. Returns null if the condition is
  * true or missing.
  */
 export const describeFailedCondition = (object: KubeObject, type: string): string | null => {

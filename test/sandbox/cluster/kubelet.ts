@@ -36,8 +36,17 @@ export const getCombinedPodBehaviour = (pod: KubeObject): ReturnType<typeof getP
 
 const buildWaitingState = (reason: string, message: string): Json => ({ waiting: { reason, message } });
 
-const buildContainerStatus = (container: Container, kind: string, imageId: string, startedAt: string): Json => {
+const buildContainerStatus = (
+  container: Container,
+  kind: string,
+  imageId: string,
+  startedAt: string,
+  log?: string,
+): Json => {
   const { name, image } = container;
+  // The kubelet copies the end of a failed container's log (pkg/kubelet/kuberuntime/kuberuntime_container.go).
+  const message = container.terminationMessagePolicy === 'FallbackToLogsOnError' &&
+    log !== undefined && { message: log };
   const running: Json = { running: { startedAt } };
   const base = { name, image, imageID: imageId, restartCount: 0, ready: false, started: false };
   switch (kind) {
@@ -48,7 +57,7 @@ const buildContainerStatus = (container: Container, kind: string, imageId: strin
         ...base,
         restartCount: 3,
         state: buildWaitingState('CrashLoopBackOff', `back-off 40s restarting failed container=${name}`),
-        lastState: { terminated: { exitCode: 1, reason: 'Error', startedAt, finishedAt: startedAt } },
+        lastState: { terminated: { exitCode: 1, reason: 'Error', ...message, startedAt, finishedAt: startedAt } },
       };
     case 'missing':
       return {
@@ -94,7 +103,13 @@ const buildPodStatus = (pod: KubeObject, ip: string, phase: 'creating' | 'starte
       buildCondition('Ready', ready),
     ],
     containerStatuses: containers.map((container, index) =>
-      buildContainerStatus(container, kinds[index] ?? 'creating', resolveImageId(container.image, images), now),
+      buildContainerStatus(
+        container,
+        kinds[index] ?? 'creating',
+        resolveImageId(container.image, images),
+        now,
+        pod.metadata.annotations?.['sandbox/logs'],
+      ),
     ),
   });
 };

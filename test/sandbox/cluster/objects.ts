@@ -40,6 +40,7 @@ export interface KubeObject {
 export interface Container {
   name: string;
   image: string;
+  terminationMessagePolicy?: string;
   ports?: { name?: string; containerPort: number; protocol?: string }[];
 }
 

@@ -5,11 +5,13 @@ import { expect, test } from 'vitest';
 import { readConfigForPostStep } from '../../../src/action/step-inputs.ts';
 import { getParsedSpec, loadConfiguration } from '../../../src/bootstrap/configure.ts';
 import type { Invocation } from '../../../src/bootstrap/invocation.ts';
+import { createSecretMasker } from '../../../src/config/secrets/masker.ts';
 
 const buildInvocation = (values: Readonly<Record<string, string>>): Invocation =>
   ({
     context: { workspace: mkdtempSync(join(tmpdir(), 'post-')) },
     inputs: { values, unknown: [] },
+    secrets: createSecretMasker(),
     mask: () => undefined,
   }) as unknown as Invocation;
 

@@ -11,6 +11,7 @@ import { SUBCOMMANDS } from '../../../src/cli/subcommands.ts';
 import type { Terminal } from '../../../src/cli/terminal.ts';
 import { ALL_COMMANDS } from '../../../src/config/inputs/commands.ts';
 import { findInputDefinition, INPUTS } from '../../../src/config/inputs/inputs.ts';
+import { createSecretMasker } from '../../../src/config/secrets/masker.ts';
 
 const parseCommandLine = async (args: readonly string[]): Promise<ParsedOptions> => {
   let parsedOptions: ParsedOptions = {};
@@ -105,7 +106,11 @@ test('the kubeconfig for Helm and kubectl has the selected context and the --as 
   const parsed = await parseCommandLine(['plan', '--as', 'ci', '--as-group', 'x', '--as-group', 'y', '--as-uid', '7']);
   const [terminal, cancelled] = [{ isInteractive: false } as Terminal, new AbortController().signal];
   const parts = { name: '', command: 'plan', workspace: '.', environment: {}, parsed, terminal, cancelled };
-  const { connect } = createCliInvocation({ ...parts, flags: readInputsFromFlags(parsed, {}, '.') });
+  const { connect } = createCliInvocation({
+    ...parts,
+    secrets: createSecretMasker(),
+    flags: readInputsFromFlags(parsed, {}, '.'),
+  });
   const cluster = connect?.({ kubeconfig, context: 'b', environment: {}, userAgent: 'test', findProxy: () => null });
 
   expect(parseYaml(cluster?.ok === true ? cluster.value.exportKubeconfig() : '')).toMatchObject({

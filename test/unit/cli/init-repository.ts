@@ -8,6 +8,7 @@ import { runInit } from '../../../src/cli/init/init.ts';
 import { printRbac } from '../../../src/cli/init/rbac.ts';
 import { createCliInvocation } from '../../../src/cli/invocation.ts';
 import type { Terminal } from '../../../src/cli/terminal.ts';
+import { createSecretMasker } from '../../../src/config/secrets/masker.ts';
 import type { UnknownRecord } from '../../../src/util/shape.ts';
 import { withValueAtPath } from '../../../src/whole-release/objects/workloads.ts';
 import type { Shop, StepInputs } from '../../acceptance/shop.ts';
@@ -75,6 +76,7 @@ export const openInitRepository = (
       const run = createCliInvocation({
         ...context,
         command,
+        secrets: createSecretMasker(),
         parsed: options,
         flags: { values, namedPaths: [], errors: [], warnings: [] },
         environment: { PATH: workspace, KUBECONFIG: shop.kubeconfigPath },

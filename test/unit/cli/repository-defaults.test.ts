@@ -7,6 +7,7 @@ import type { Invocation } from '../../../src/bootstrap/invocation.ts';
 import { formatSedImageScript } from '../../../src/cli/init/image-step.ts';
 import { withRepositoryDefaults } from '../../../src/cli/repository-defaults.ts';
 import { formatWorkflowExpression } from '../../../src/config/inputs/input-definition.ts';
+import { createSecretMasker } from '../../../src/config/secrets/masker.ts';
 import { readRunContext } from '../../../src/github/context.ts';
 import type { ConnectedCluster } from '../../../src/kube/client/cluster.ts';
 import type { ObjectRef } from '../../../src/kube/objects/objects.ts';
@@ -68,6 +69,7 @@ const resolveInputs = async (command: string, situation: Situation = {}): Promis
     inputs: { values: { ...flags, command }, unknown: [] },
     log: { entry: ignore, warning: (text) => situation.warnings?.push(text), headline: ignore },
     cancelled: new AbortController().signal,
+    secrets: createSecretMasker(),
     mask: ignore,
     connect: () => ok({ defaultNamespace: contextNamespace, context: 'prod', read } as unknown as ConnectedCluster),
   };

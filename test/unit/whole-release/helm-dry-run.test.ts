@@ -1,9 +1,9 @@
 // The e2e suite `whole` also runs generated commands with the real Helm, and checks the API server's audit log.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { createSecretMasker } from '../../../src/config/secrets/masker.ts';
 import { createHelmClient } from '../../../src/whole-release/helm/client.ts';
 import { parseHelmCommand } from '../../../src/whole-release/helm/command.ts';
-import { createSecretMasker } from '../../../src/whole-release/secrets.ts';
 import { createFakeTools } from '../../fakes/application.ts';
 
 const HELM_WORDS = [

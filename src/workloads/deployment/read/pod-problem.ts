@@ -14,11 +14,20 @@ interface PodProblem {
   readonly text: string;
 }
 
+/**
+ * The message of a container that ran is the app's own output, which only `pod-logs` may show. If it never started, the
+ * message is the container runtime's error.
+ */
+const describeExitReason = (terminated: { readonly reason?: string } | undefined): string =>
+  ['StartError', 'ContainerCannotRun'].includes(terminated?.reason ?? '')
+    ? formatReasonAndMessage(terminated)
+    : (asString(terminated?.reason) ?? '');
+
 const describeLastTermination = (status: ContainerStatus): string => {
   const terminated = status.lastState?.terminated;
   const exitCode = asCount(terminated?.exitCode);
   const restarts = asCount(status.restartCount) ?? 0;
-  const exitReason = formatReasonAndMessage(terminated);
+  const exitReason = describeExitReason(terminated);
   const parts: string[] = [];
   if (exitCode !== null) parts.push(`last exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}`);
   if (restarts !== 0) parts.push(`${restarts} restart${restarts === 1 ? '' : 's'}`);
@@ -38,7 +47,7 @@ const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
   }
   const exitCode = asCount(terminated?.exitCode);
   if (exitCode !== null && exitCode !== 0) {
-    const exitReason = formatReasonAndMessage(terminated);
+    const exitReason = describeExitReason(terminated);
     return {
       rank: 5,
       text: `container ${name}: exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}${suffix}`,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { addLogsReading, computeLogsVerdict, INITIAL_LOGS_STATE } from '../../../../src/analysis/logs/compare-logs.ts';
 import { countNewLogErrors, MAX_LINES_PER_READ } from '../../../../src/analysis/logs/count-errors.ts';
-import { hideSecretsInLogLine } from '../../../../src/rollout/reconciler/log-secrets.ts';
+import { hideLikelySecretsInLogLine } from '../../../../src/config/secrets/patterns.ts';
 
 const START = Date.UTC(2026, 0, 2);
 const PERIOD = { ms: 10_000, cursor: null };
@@ -101,4 +101,4 @@ test.each([
   ['{DSN:app:hunter2@tcp(db)/x} app@srv:hunter2@tcp(db)', '{DSN:***@tcp(db)/x} app@srv:***@tcp(db)'],
   ['Cookie: theme=dark; sessionid=abc123', 'Cookie: ***'],
   ['{"password"=>"hunter22"}', '{"password"=>***}'],
-])('shows the log line %j as %j', (line, shown) => expect(hideSecretsInLogLine(line)).toBe(shown));
+])('shows the log line %j as %j', (line, shown) => expect(hideLikelySecretsInLogLine(line)).toBe(shown));

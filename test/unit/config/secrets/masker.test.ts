@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseHelmCommand } from '../../../src/whole-release/helm/command.ts';
-import { createSecretMasker, type SecretMasker } from '../../../src/whole-release/secrets.ts';
+import { createSecretMasker, type SecretMasker } from '../../../../src/config/secrets/masker.ts';
+import { parseHelmCommand } from '../../../../src/whole-release/helm/command.ts';
 
 const buildSecret = (data: Record<string, string>) => ({
   apiVersion: 'v1',
@@ -39,10 +39,76 @@ describe('a password-like value', () => {
           const secrets = createSecretMasker();
           SECRET_SOURCES[source]?.(secrets, value);
 
-          expect(secrets.hideValues(quote(value))).toBe(quote('***'));
+          expect(secrets.hide(quote(value))).toBe(quote('***'));
         }),
       );
     },
+  );
+});
+
+describe('a password that was changed before it reached an exit', () => {
+  const password = 'tusk&"ivory" \\walrus';
+  const hide = (text: string, value = password): string => {
+    const secrets = createSecretMasker();
+    secrets.addObjects([buildSecret({ anything: value })]);
+    return secrets.hide(text);
+  };
+
+  test.each([
+    ['JSON', 'tusk&\\"ivory\\" \\\\walrus'],
+    ['JSON twice', JSON.stringify(JSON.stringify(password).slice(1, -1)).slice(1, -1)],
+    ["Go's JSON", 'tusk\\u0026\\"ivory\\" \\\\walrus'],
+    ['a URL', encodeURIComponent(password)],
+    ['base64', btoa(password)],
+  ])('is hidden if it was escaped for %s', (_, escaped) => expect(hide(`got ${escaped}.`)).toBe('got ***.'));
+
+  test('is hidden if its lines were joined', () => expect(hide('got tusk ivory', 'tusk\n  ivory\n')).toBe('got ***'));
+
+  test('is hidden wherever a message was cut, except for its first three characters', () => {
+    for (let length = 4; length < password.length; length += 1)
+      expect(hide(`pod (got ${password.slice(0, length)}…), retrying`)).toBe('pod (got ***…), retrying');
+  });
+
+  test('is hidden if a log starts in the middle of it', () =>
+    expect(hide('9up4Kx2pw@db refused', 'Zq7made9up4Kx2pw')).toBe('***@db refused'));
+});
+
+test('masks only the text fields of an outcome, and is idempotent', () => {
+  const secrets = createSecretMasker();
+  secrets.addObjects([buildSecret({ password: 'walrus' })]);
+  const build = (text: string) => ({
+    rollout: {
+      phase: 'walrus',
+      plan: { target: { template: { metadata: { annotations: { text: 'walrus' } } } } },
+      reason: { code: 'walrus', text },
+      warnings: [`got ${text}`],
+    },
+    pods: [{ pod: 'walrus', lines: [text] }],
+  });
+
+  expect(secrets.hide(build('walrus'))).toEqual(build('***'));
+  expect(secrets.hide(build('***'))).toEqual(build('***'));
+});
+
+test.each([
+  'Release promoted: Canary at 100% is ready=true',
+  'pod web-ready-7d9f is unready [canary-not-ready]',
+  'GET http://shop.example.com:8080/healthz?page=2 with acme/web:8080',
+  'See https://github.com/acme/web/actions/runs/1234567890',
+  'docker-pullable://checkout@sha256:4bf92f3577b34da6 has label topology.kubernetes.io/zone',
+  'Deployment shop/token: pod token-7d9f4c-abcde: the credentials: Unauthorized',
+])('leaves %j as it is, whatever common values the release has', (text) => {
+  const secrets = createSecretMasker();
+  addHelmCommand(secrets, 'upgrade token . --set host=shop.example.com,path=/healthz,run=$RUN', { RUN: '1234567890' });
+  secrets.addValues({ maxSurge: '100%', spread: 'topology.kubernetes.io/zone', tier: 'web-ready' });
+  secrets.addObjects([buildSecret({ key1: 'true', key2: '8080', key3: 'promoted', hash: 'sha256' })]);
+
+  expect(secrets.hide(text)).toBe(text);
+});
+
+test('masks the credentials that it recognises in a message, without knowing their values', () => {
+  expect(createSecretMasker().hide('dial postgres://shop:walrus@db/shop with token=abc12345: Bearer abcd1234')).toBe(
+    'dial postgres://***@db/shop with token=*** Bearer ***',
   );
 });
 
@@ -86,7 +152,5 @@ test("masks a connection string's password in pod logs, but not the chart's othe
   secrets.addValues({ host: 'db.shop.svc' });
   secrets.addObjects([buildSecret({ DATABASE_URL: 'postgres://shop:tuesday-walrus@db.shop.svc/shop' })]);
 
-  expect(secrets.hideCredentials('login with tuesday-walrus at db.shop.svc failed')).toBe(
-    'login with *** at db.shop.svc failed',
-  );
+  expect(secrets.hide('login with tuesday-walrus at db.shop.svc failed')).toBe('login with *** at db.shop.svc failed');
 });

@@ -1,0 +1,65 @@
+// Hides the secrets whose values the action does not know, by their label or their format.
+import { MASK } from '../../util/redact.ts';
+import {
+  findCredentialsAfterEqualsSign,
+  findCredentialsInText,
+  findRandomLookingStrings,
+} from '../text/credentials.ts';
+
+/** Matches the end of a key that names a credential, such as `apiKey`, `DB_PASS` or `password_confirmation`. */
+const LABEL =
+  /(?:secret|passw(?:or)?d)(?:[-_]\w{1,30})?|token|passphrase|(?<!by|com)pass|pwd|credentials?|signature|(?:api|access|private|secret|[-_?&])key/;
+const SEPARATOR = /\\?["'\]]?\s{0,20}(?:=>|[:=])\s{0,20}\[?/;
+/** A quoted value may have a prefix, as in Python's `b'…'` or Rust's `Some("…")`. */
+const VALUE = /(?:\w{1,20}\(|[bru])?(?:"(?:\\.|[^"\\])*"?|\\"[^"]*"?|'[^']*'?)|(?:(?:bearer|basic) )?[^\s&,;"'\]]+/;
+/** Matches a credential's value after its key, or after a command line flag such as `--password`. */
+const LABELLED_VALUE_PATTERN = new RegExp(
+  `((?:${LABEL.source})${SEPARATOR.source}|--[a-z-]{0,30}(?:${LABEL.source}) )(?:${VALUE.source})`,
+  'gi',
+);
+/** These headers hold several words or pairs, so their value reaches to the closing quote or bracket. */
+const HEADER_VALUE_PATTERN =
+  /((?:authorization|cookie)\\?["']?\s?(?:=>|[:=])\s?\[?)(?:\\?"[^"]*"?|'[^']*'?|[^"'\]]+)/gi;
+/** A password in a URL may hold an unescaped slash. That is often the very error that the line reports. */
+const URL_USERINFO_PATTERN = /(?<=:\/\/)(?:[^\s/:"'`]*:(?!\d+\/)[^\s"'`]+|[^\s/"'`]+)(?=@(?!sha256:))/g;
+/** Matches the password of a connection string without a scheme, such as `user:password@tcp(db)`, but no image tag. */
+const DSN_PASSWORD_PATTERN =
+  /(?:(?<=(?:^|[\s"'=])[a-z][\w.-]{0,60}:)(?!\/\/)[^\s"'`]{1,200}|(?<=\w:)[^\s/"'`]{1,200})(?=@(?!sha256:))/gi;
+const LONG_WORD_PATTERN = /[A-Za-z0-9+_]{20,}/g;
+
+/** Trace ids and digests are hexadecimal. They stay visible, because they are needed to find the cause. */
+const isLikelyKey = (word: string): boolean => !/^[0-9a-f]+$/.test(word) && findRandomLookingStrings(word).length > 0;
+
+const MIN_CREDENTIAL_LENGTH = 8;
+const URL_QUERY_PATTERN = /(?<=:\/\/[^\s"'`?]{1,2000}\?)[^\s"'`]+/g;
+/**
+ * Matches an object that is quoted in an error. The API server quotes the whole object for an immutable or unknown
+ * field, and Helm 3 quotes its patch.
+ */
+const QUOTED_OBJECT_PATTERN = /(?<=Invalid value): (?:\S*\{.*\}"?|"map\[.*\]")|(?<=with patch:?) \S*\{.*\}"?/s;
+
+/**
+ * Hides only unambiguous credentials, because a message also has the action's own words. A word that starts with a
+ * public name stays, such as the pod in `Deployment shop/token: pod token-7d9f`.
+ */
+export const hideCredentialsInMessage = (message: string, publicNames?: ReadonlySet<string>): string => {
+  const text = message.replace(QUOTED_OBJECT_PATTERN, '').replace(URL_USERINFO_PATTERN, MASK);
+  return [...findCredentialsInText(text.replaceAll('@sha256:', ' ')), ...findCredentialsAfterEqualsSign(text)]
+    .filter((secret) => secret.length >= MIN_CREDENTIAL_LENGTH && !secret.startsWith(MASK))
+    .filter((secret) => !publicNames?.has(/^[a-z0-9]+(?=[-./])/.exec(secret)?.[0] ?? secret))
+    .reduce((rest, secret) => rest.replaceAll(secret, MASK), text);
+};
+
+/** A secret that has neither a label nor a known format stays visible. */
+export const hideLikelySecretsInLogLine = (line: string): string => {
+  let text = line.replace(URL_USERINFO_PATTERN, MASK).replace(DSN_PASSWORD_PATTERN, MASK);
+  for (const pattern of [HEADER_VALUE_PATTERN, LABELLED_VALUE_PATTERN]) text = text.replace(pattern, `$1${MASK}`);
+  return hideCredentialsInMessage(text).replace(LONG_WORD_PATTERN, (word) => (isLikelyKey(word) ? MASK : word));
+};
+
+export const hideLikelySecretsInToolError = (error: string, publicNames: ReadonlySet<string>): string =>
+  error
+    .replace(URL_QUERY_PATTERN, MASK)
+    .replace(/[A-Za-z0-9+_]{12,}/g, (run) =>
+      findRandomLookingStrings(run).length > 0 && !publicNames.has(run) ? MASK : run,
+    );
