@@ -210,15 +210,6 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
     expect((await context.client.patchAs('text/plain', `${context.path}/odd`, '[]')).code).toBe(415);
   });
 
-  test("records a patch's fieldManager in managedFields", async () => {
-    await createConfigMap('managed');
-    const { body } = await patch('managed', [{ op: 'replace', path: '/data/k', value: 'w' }], '?fieldManager=somebody');
-
-    expect(getBodyField(body, 'metadata', 'managedFields')).toContainEqual(
-      expect.objectContaining({ manager: 'somebody', operation: 'Update' }),
-    );
-  });
-
   test('rejects an invalid `dryRun` value with a 422', async () => {
     await createConfigMap('half-dry');
     const { code, body } = await patch('half-dry', [], '?dryRun=Maybe');

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import type { Json, JsonObject, KubeObject, Metadata } from './objects.ts';
+import { buildCreatedManagedFields, buildUpdatedManagedFields, type FieldWrite } from './managed-fields.ts';
+import type { KubeObject, Metadata } from './objects.ts';
 import { cloneJson, isEqualAsJson, isObject } from './objects.ts';
 import type { ApiResource } from './resources.ts';
 import { formatQualifiedResource, listGroupVersions } from './resources.ts';
@@ -107,39 +108,12 @@ const advanceRevision = (store: ObjectStore): number => {
   return store.counter.revision;
 };
 
-/** Lists the changed fields, two levels deep, which is enough to see which field manager wrote where. */
-const buildChangedFieldSet = (before: KubeObject | null, after: KubeObject): JsonObject => {
-  const fields: JsonObject = {};
-  for (const [section, value] of Object.entries(after)) {
-    if (section === 'apiVersion' || section === 'kind' || isEqualAsJson(before?.[section], value)) continue;
-    if (!isObject(value)) continue;
-    const names = section === 'metadata' ? ['labels', 'annotations'] : Object.keys(value);
-    const old = before?.[section];
-    const changed = names.filter(
-      (name) => value[name] !== undefined && !isEqualAsJson(isObject(old) ? old[name] : undefined, value[name]),
-    );
-    if (changed.length > 0) fields[`f:${section}`] = Object.fromEntries(changed.map((name) => [`f:${name}`, {}]));
-  }
-  return fields;
-};
-
-const buildManagedFields = (before: KubeObject | null, after: KubeObject, options: WriteOptions): Json[] => {
-  const manager = options.manager ?? 'unknown';
-  const entry: JsonObject = {
-    manager,
-    operation: 'Update',
-    apiVersion: after.apiVersion,
-    time: formatCurrentTimestamp(),
-    fieldsType: 'FieldsV1',
-    fieldsV1: buildChangedFieldSet(before, after),
-    ...(options.statusOnly && { subresource: 'status' }),
-  };
-  // A create request may set `managedFields` itself (kubernetes, structured-merge-diff's field manager).
-  const others = ((before ?? after).metadata.managedFields ?? []).filter(
-    (other) => !isObject(other) || other['manager'] !== manager || other['subresource'] !== entry['subresource'],
-  );
-  return [...others, entry];
-};
+const describeFieldWrite = ({ apiVersion }: KubeObject, options: WriteOptions): FieldWrite => ({
+  manager: options.manager ?? 'unknown',
+  apiVersion,
+  time: formatCurrentTimestamp(),
+  ...(options.statusOnly && { subresource: 'status' }),
+});
 
 /** Stores a new object, which must already be defaulted and valid. Its server-owned metadata is replaced. */
 export const createStoredObject = (
@@ -161,7 +135,8 @@ export const createStoredObject = (
     ...(resource.generation !== 'none' && { generation: 1 }),
     creationTimestamp: formatCurrentTimestamp(),
   };
-  created.metadata.managedFields = buildManagedFields(null, created, options);
+  const managedFields = buildCreatedManagedFields(created, describeFieldWrite(object, options));
+  if (managedFields.length > 0) created.metadata.managedFields = managedFields;
   if (options.dryRun) return created;
   const revision = advanceRevision(store);
   created.metadata.resourceVersion = String(revision);
@@ -253,10 +228,13 @@ export const updateStoredObject = (
     else after.status = cloneJson(before.status);
   }
   after.apiVersion = before.apiVersion;
+  const write = describeFieldWrite(desired, options);
+  const managedFields = buildUpdatedManagedFields(before, after, desired.metadata.managedFields, write);
+  if (managedFields.length > 0) after.metadata.managedFields = managedFields;
+  else delete after.metadata.managedFields;
   if (isEqualAsJson(before, after)) return before;
   if (!options.statusOnly && shouldIncrementGeneration(resource, before, after))
     after.metadata.generation = (before.metadata.generation ?? 0) + 1;
-  after.metadata.managedFields = buildManagedFields(before, after, options);
   return options.dryRun ? after : commitObjectChange(store, resource, before, after);
 };
 
