@@ -1,7 +1,9 @@
 // Releases a moving tag that stable already uses, such as `latest`, by its digest. Stable is first pinned to the digest
 // that it runs. Otherwise a restarted stable pod would pull the build that is still being analysed.
+
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { isReadyConditionTrue } from '../kube/objects/conditions.ts';
+import { giveFieldsToOwners, isDeployToolEntry } from '../kube/objects/field-owners.ts';
 import { findRegistryDigest } from '../kube/objects/image-id.ts';
 import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
 import { buildJsonPatchRequest, buildTestOperation } from '../kube/objects/json-patch.ts';
@@ -21,6 +23,7 @@ import type { ReleaseSubject } from '../model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../model/rejection.ts';
 import { runPreflight } from '../preflight/preflight.ts';
 import { type DigestPullContext, resolveDigestByPulling } from '../preflight/pull-digest.ts';
+import { updateManagedFields } from '../rollout/reconciler/give-back-fields.ts';
 import { releaseLock, runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
@@ -270,6 +273,9 @@ const pinStableImagesAndWaitForUpdate = async (
   ]);
   const patchResult = await cluster.send(patch, { dryRun: false, signal: createRequestTimeout() });
   if (patchResult.kind !== 'ok') return toApiErrorFinding(patchResult, formatObjectRef(ref), cluster.server);
+  const owners = (stable.metadata.managedFields ?? []).filter(isDeployToolEntry);
+  // If this fails, the end of the rollout still removes the action's field manager.
+  await updateManagedFields(cluster, ref, (live) => giveFieldsToOwners(live, owners), createRequestTimeout());
   const timeoutMs = spec.readyTimeoutMs * Math.max(1, parseDeployment(stable).replicas);
   const giveUpAt = clock.now() + timeoutMs;
   while (!cancelled.aborted && clock.now() < giveUpAt) {

@@ -6,6 +6,7 @@ import {
   containerImageSchema,
   countSchema,
   durationSchema,
+  fieldOwnersSchema,
   flagSchema,
   type Infer,
   instantSchema,
@@ -193,6 +194,8 @@ export const applicationSchema = z.object({
   pins: z.array(imagePinSchema).exactOptional(),
   /** True for an `apply` release if the team has applied stable with `kubectl apply --server-side`. */
   isKubectlServerSide: flagSchema,
+  /** The `managedFields` that the changed objects had before the release, keyed by `toCacheKey`. */
+  fieldOwners: fieldOwnersSchema.exactOptional(),
   /** True if an `apply` release changes no object and only runs Jobs. A rollback then undoes the release before it. */
   runsOnlyJobs: flagSchema,
   /** True if this release creates stable, or retries a first release that did not complete. */

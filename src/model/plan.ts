@@ -12,6 +12,7 @@ import {
   containerImageSchema,
   countSchema,
   durationSchema,
+  fieldOwnersSchema,
   flagSchema,
   type Infer,
   jsonSchema,
@@ -263,6 +264,11 @@ export const planSchema = z.object({
    * reference. They are saved, but nothing reads them.
    */
   uids: z.record(z.string().max(1024), textSchema),
+  /**
+   * The `managedFields` that stable, its routes and its autoscaler had before the rollout, keyed like `uids`. Unset in
+   * a plan from an earlier version of the action.
+   */
+  fieldOwners: fieldOwnersSchema.exactOptional(),
   /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
   original: jsonSchema,
   timings: timingsSchema,

@@ -40,3 +40,13 @@ export const containerImageSchema = z.object({ container: textSchema, image: tex
 export const buildPerVersionSchema = <Type extends z.ZodType>(schema: Type) =>
   z.object({ stable: schema, canary: schema });
 export const ratioSchema = z.number().min(0).max(1);
+
+const managedFieldsEntrySchema = z.object({
+  manager: textSchema.exactOptional(),
+  operation: textSchema.exactOptional(),
+  apiVersion: textSchema.exactOptional(),
+  subresource: textSchema.exactOptional(),
+  time: textSchema.exactOptional(),
+  fieldsV1: jsonSchema.exactOptional(),
+});
+export const fieldOwnersSchema = z.record(z.string().max(1024), z.array(managedFieldsEntrySchema));

@@ -2,8 +2,18 @@
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
+import { recordFieldOwners } from '../kube/objects/field-owners.ts';
 import { parseLastReleaseAnnotation } from '../kube/objects/last-release.ts';
-import { getCachedObject, isListRef, type ObjectCache, type ObjectRef, toCacheKey } from '../kube/objects/objects.ts';
+import {
+  createListRef,
+  getCachedList,
+  getCachedObject,
+  isListRef,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  toCacheKey,
+} from '../kube/objects/objects.ts';
 import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../kube/objects/owner.ts';
 import type { Plan, RunInfo } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
@@ -11,6 +21,7 @@ import type { Target } from '../model/target.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
 import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
+import { listBorrowedObjects } from '../rollout/reconciler/give-back-fields.ts';
 import { listObjectsToPoll } from '../rollout/reconciler/observe.ts';
 import { asRecord } from '../util/shape.ts';
 import { isRouteOrAutoscalerInHelmChart } from './chart.ts';
@@ -106,6 +117,9 @@ const buildPlanFromCache = (
     stableTemplate: stable.version ?? stable.template,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
     uids: collectObjectUids(cache, [...target.routes, ...workload.listFencedObjects(target)]),
+    fieldOwners: recordFieldOwners(
+      listBorrowedObjects(workload, target).map((ref) => ({ ref, live: findObjectOrListItem(cache, ref) })),
+    ),
     original: router.recordOriginal(cache, target),
     scrapeIntervalMs,
     counterIntervalMs,
@@ -127,6 +141,12 @@ const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {
   const pinnedValue = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.held;
   return typeof pinnedValue === 'number' ? pinnedValue : null;
 };
+
+/** Pre-flight finds stable's autoscaler in a list, and does not always read it by name. */
+const findObjectOrListItem = (cache: ObjectCache, ref: ObjectRef): KubeObject | null =>
+  getCachedObject(cache, ref) ??
+  getCachedList(cache, createListRef(ref, ref.namespace)).find(({ metadata }) => metadata.name === ref.name) ??
+  null;
 
 const collectObjectUids = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> => {
   const uids: Record<string, string> = {};

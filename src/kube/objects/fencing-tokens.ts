@@ -29,6 +29,8 @@ export interface FencingToken {
 
 export const ANNOTATION_PREFIX = 'canary-rollout.github.io/';
 
+const HOLDER_KEY_PREFIX = `${ANNOTATION_PREFIX}holder-`;
+
 export const computeShortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 10);
 
 export const createRolloutFencingTokens = (
@@ -39,7 +41,7 @@ export const createRolloutFencingTokens = (
 ): FencingGuard => {
   const hash = computeShortHash(`${namespace}/${deployment}`);
   return {
-    holder: { key: `${ANNOTATION_PREFIX}holder-${hash}`, value: holderToken },
+    holder: { key: `${HOLDER_KEY_PREFIX}${hash}`, value: holderToken },
     wayBack: { key: `${ANNOTATION_PREFIX}way-back-${hash}`, value: rolloutId },
   };
 };
@@ -53,6 +55,12 @@ export const getFencingTokenField = (kind: string): 'labels' | 'annotations' =>
 
 export const readFencingToken = (object: KubeObject, token: FencingToken): string | null =>
   object.metadata[getFencingTokenField(object.kind)]?.[token.key] ?? null;
+
+/** True if the rollout of another Deployment has marked the object too. */
+export const hasOtherHolder = (object: KubeObject, { holder }: FencingGuard): boolean =>
+  Object.keys(object.metadata[getFencingTokenField(object.kind)] ?? {}).some(
+    (key) => key.startsWith(HOLDER_KEY_PREFIX) && key !== holder.key,
+  );
 
 /**
  * Builds the JSON Pointer to the label or annotation that marks an object as owned by a rollout. `/` and `~` are

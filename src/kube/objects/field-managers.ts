@@ -3,6 +3,7 @@ import type { KubeObject } from './objects.ts';
 
 /** The field manager name that Canary Rollout sends with its writes. */
 export const OWN_FIELD_MANAGER = 'canary-rollout';
+export const WATCHDOG_FIELD_MANAGER = 'canary-rollout-watchdog';
 
 /** The annotation in which a client-side `kubectl apply` records the fields that it manages. */
 export const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';

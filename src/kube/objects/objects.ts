@@ -57,16 +57,19 @@ export interface Metadata {
     readonly uid: string;
     readonly controller?: boolean;
   }[];
-  readonly managedFields?: readonly {
-    readonly manager?: string;
-    readonly operation?: string;
-    readonly apiVersion?: string;
-    readonly subresource?: string;
-    /** An RFC 3339 timestamp with a precision of one second. */
-    readonly time?: string;
-    readonly fieldsV1?: Json;
-  }[];
+  readonly managedFields?: readonly ManagedFieldsEntry[];
 }
+
+export type ManagedFieldsEntry = {
+  readonly manager?: string;
+  readonly operation?: string;
+  readonly apiVersion?: string;
+  readonly subresource?: string;
+  /** An RFC 3339 timestamp with a precision of one second. */
+  readonly time?: string;
+  readonly fieldsType?: string;
+  readonly fieldsV1?: Json;
+};
 
 /**
  * An object as the API server sends it. The shape of `spec` and `status` is not checked, so readers must validate it.

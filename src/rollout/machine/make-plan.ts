@@ -37,6 +37,7 @@ export interface PlanInputs {
   readonly stableTemplate: string;
   readonly fromImages: Plan['fromImages'];
   readonly uids: Plan['uids'];
+  readonly fieldOwners?: Plan['fieldOwners'];
   readonly original: Json;
   /**
    * The scrape interval of the metrics provider. It is null if there are no metrics, or if it could not be determined.
@@ -109,6 +110,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     stableReplicas: inputs.stableReplicas,
     stableTemplate: inputs.stableTemplate,
     uids: inputs.uids,
+    ...(inputs.fieldOwners !== undefined && { fieldOwners: inputs.fieldOwners }),
     original: inputs.original,
     timings: computePlanTimings(spec, inputs),
     judgement: buildPlannedAnalysis(spec.judgement, inputs),

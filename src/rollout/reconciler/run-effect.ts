@@ -12,6 +12,7 @@ import { shouldReadDrainCounters } from '../machine/drain-counters.ts';
 import { runApplicationTasks } from './application.ts';
 import type { ReconcileContext } from './context.ts';
 import { recordSentTrafficSplit, recordWrittenTrafficSplit, type WrittenSplits } from './foreign-change.ts';
+import { giveBackFields, shouldGiveBackFields } from './give-back-fields.ts';
 import { pollJobCheck } from './jobs.ts';
 import { isLockStillValid } from './lease.ts';
 import type { LoadGenerator } from './load.ts';
@@ -318,7 +319,10 @@ const writeToCluster = async (
     if (outcome.kind !== 'done') return outcome;
     await context.clock.sleepUntil(context.clock.now() + PRIMING_MS, AbortSignal.timeout(WRITE_TIMEOUT_MS));
   }
-  return write(effect.intent);
+  const outcome = await write(effect.intent);
+  if (outcome.kind !== 'done' || !shouldGiveBackFields(rollout)) return outcome;
+  const givenBack = await giveBackFields(context, rollout, AbortSignal.timeout(WRITE_TIMEOUT_MS));
+  return givenBack.kind === 'done' ? { ...outcome, notes: [...outcome.notes, ...givenBack.notes] } : givenBack;
 };
 
 /** A split is left out if the route's other backends leave no room for so small a weight. */

@@ -1,3 +1,5 @@
+import { WATCHDOG_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
+
 /**
  * The script that the watchdog Job runs. It needs only a POSIX shell and kubectl. Values from cluster objects arrive in
  * variables and arguments, and are used only inside double quotes, so none is executed as code.
@@ -58,7 +60,7 @@ read_lease() {
 # Returns 1 if the patch was rejected while the token may still be there, and 2 if the token could not be read.
 roll_back_object() {
   case $2 in */*) object_namespace=\${2%%/*} ;; *) object_namespace=$NAMESPACE ;; esac
-  if patch_output=$(kube_in "$object_namespace" patch "$1" "\${2#*/}" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
+  if patch_output=$(kube_in "$object_namespace" patch "$1" "\${2#*/}" --type=json --field-manager=${WATCHDOG_FIELD_MANAGER} -p "$4" 2>&1); then
     log "Shifted traffic back to stable: $1 $2"
     return 0
   fi

@@ -3,10 +3,9 @@
 // https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
 
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
-import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
-import { buildJsonPatchRequest, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import { giveFieldsToOwners, isOwnFieldsEntry } from '../../kube/objects/field-owners.ts';
 import { MANAGED_BY_LABEL } from '../../kube/objects/managed.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
+import type { KubeObject, ManagedFieldsEntry, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import type { FieldConflict } from '../../ports/cluster.ts';
 import { parseJsonObject } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -103,12 +102,9 @@ export const buildWriteRequestAsHelmFieldManager = (
 const wasCreatedBeforeCanary = (live: KubeObject): boolean =>
   getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== undefined;
 
-/**
- * Lists the `managedFields` managers under which the action's own writes to this object are recorded.
- * `buildPatchToRemoveOwnFieldManager` removes those managers.
- */
-const listOwnFieldManagers = (live: KubeObject): readonly string[] =>
-  wasCreatedBeforeCanary(live) ? [OWN_FIELD_MANAGER, UNKNOWN_MANAGER] : [OWN_FIELD_MANAGER];
+/** True for a manager under which the action's own writes to this object are recorded. */
+const isOwnManager = (live: KubeObject, entry: ManagedFieldsEntry): boolean =>
+  isOwnFieldsEntry(entry) || (entry.manager === UNKNOWN_MANAGER && wasCreatedBeforeCanary(live));
 
 /**
  * True if an earlier version of the action left the object's `managedFields` in a state in which Helm 4 cannot change
@@ -122,31 +118,20 @@ export const needsManagedFieldsRepair = (live: KubeObject): boolean => {
   );
 };
 
-/**
- * Builds a patch that removes the action from the object's field managers. Returns null if there is nothing to remove
- * or repair.
- */
-export const buildPatchToRemoveOwnFieldManager = (ref: ObjectRef, live: KubeObject): WriteRequest | null => {
-  const { managedFields = [], resourceVersion = '' } = live.metadata;
-  const otherManagers = managedFields.filter(({ manager = '' }) => !listOwnFieldManagers(live).includes(manager));
-  if (otherManagers.length === managedFields.length && !needsManagedFieldsRepair(live)) return null;
+export const isHelmFieldsEntry = ({ manager }: ManagedFieldsEntry): boolean => manager === HELM_MANAGER;
+
+/** Returns the `managedFields` of a chart's object without the action, even if Helm has never written the object. */
+export const giveChartFieldsToOwners = (
+  live: KubeObject,
+  owners: readonly ManagedFieldsEntry[] = [],
+): readonly ManagedFieldsEntry[] => {
+  const entries = giveFieldsToOwners(live, owners);
+  const otherEntries = entries.filter((entry) => !isOwnManager(live, entry));
+  if (otherEntries.length > 0 || (entries.length === 0 && !needsManagedFieldsRepair(live))) return otherEntries;
   // If no other field manager remains, Helm is listed as the owner of a label that it always sets, because
   // `managedFields` must not become empty.
-  const placeholder = {
-    manager: HELM_MANAGER,
-    operation: 'Apply',
-    apiVersion: ref.apiVersion,
-    fieldsType: 'FieldsV1',
-    fieldsV1: { 'f:metadata': { 'f:labels': { [`f:${MANAGED_BY_LABEL}`]: {} } } },
-  };
-  return buildJsonPatchRequest(ref, [
-    buildTestOperation('/metadata/resourceVersion', resourceVersion),
-    {
-      op: 'add',
-      path: '/metadata/managedFields',
-      value: (otherManagers.length === 0 ? [placeholder] : otherManagers) as Json,
-    },
-  ]);
+  const fieldsV1 = { 'f:metadata': { 'f:labels': { [`f:${MANAGED_BY_LABEL}`]: {} } } };
+  return [{ manager: HELM_MANAGER, operation: 'Apply', apiVersion: live.apiVersion, fieldsType: 'FieldsV1', fieldsV1 }];
 };
 
 /**
@@ -159,8 +144,5 @@ export const selectRemainingFieldConflicts = (
   live: KubeObject,
   conflicts: readonly FieldConflict[],
   isMigrating: boolean,
-): readonly FieldConflict[] => {
-  const resolvedManagers = [...listOwnFieldManagers(live)];
-  if (isMigrating) resolvedManagers.push(HELM_MANAGER);
-  return conflicts.filter(({ manager }) => !resolvedManagers.includes(manager));
-};
+): readonly FieldConflict[] =>
+  conflicts.filter((conflict) => !isOwnManager(live, conflict) && !(isMigrating && isHelmFieldsEntry(conflict)));

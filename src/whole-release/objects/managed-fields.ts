@@ -1,7 +1,7 @@
 // An object that was applied server-side has no last-applied annotation. Its `managedFields` tell instead which fields
 // came from the files: https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
-import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
+import { isOwnFieldsEntry } from '../../kube/objects/field-owners.ts';
+import type { KubeObject, ManagedFieldsEntry } from '../../kube/objects/objects.ts';
 import {
   asArray,
   asRecord,
@@ -11,6 +11,7 @@ import {
   parseJsonObject,
   type UnknownRecord,
 } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
 
 /** The default field manager of `kubectl apply --server-side`. */
 export const KUBECTL_APPLY_MANAGER = 'kubectl';
@@ -78,35 +79,16 @@ export const withoutDroppedFields = (live: KubeObject, desired: KubeObject, mana
   return pruneValue(live, desired, { applied, others }) as KubeObject;
 };
 
-const mergeFieldSets = (a: UnknownRecord, b: UnknownRecord): UnknownRecord => {
-  const merged = { ...a };
-  for (const [key, fields] of Object.entries(b)) merged[key] = mergeFieldSets(asRecord(a[key]), asRecord(fields));
-  return merged;
-};
-
 /**
- * Returns the object's `managedFields` with the action's fields owned by kubectl's server-side apply, or null if the
- * action owns none. kubectl does the same with its own client-side fields, but only after an apply without a conflict
- * (`UpgradeManagedFields` in client-go's util/csaupgrade/upgrade.go).
+ * Returns entries that name `kubectl apply --server-side` as the owner of all the action's fields, so that it removes
+ * those that the files later drop. kubectl does the same with its own client-side fields (`UpgradeManagedFields` in
+ * client-go's util/csaupgrade/upgrade.go).
  */
-export const transferOwnFieldsToKubectl = ({ apiVersion, metadata }: KubeObject): readonly object[] | null => {
-  const entries = metadata.managedFields ?? [];
-  const findEntry = (manager: string, operation: string): (typeof entries)[number] | undefined =>
-    entries.find(
-      (entry) =>
-        entry.manager === manager &&
-        entry.operation === operation &&
-        entry.apiVersion === apiVersion &&
-        !entry.subresource,
-    );
-  const own = findEntry(OWN_FIELD_MANAGER, 'Update');
-  if (own === undefined) return null;
-  const applied = findEntry(KUBECTL_APPLY_MANAGER, 'Apply');
-  // `replicas` is left without an owner, because an apply that omits it would otherwise scale the workload to 1.
-  const { 'f:replicas': _replicas, ...ownSpec } = asRecord(asRecord(own.fieldsV1)['f:spec']);
-  const { 'f:spec': _spec, ...ownFields } = asRecord(own.fieldsV1);
-  const transferred = Object.keys(ownSpec).length === 0 ? ownFields : { ...ownFields, 'f:spec': ownSpec };
-  const fieldsV1 = mergeFieldSets(asRecord(applied?.fieldsV1), transferred);
-  const others = entries.filter((entry) => entry !== own && entry !== applied);
-  return [...others, { ...own, manager: KUBECTL_APPLY_MANAGER, operation: 'Apply', fieldsV1 }];
-};
+export const listOwnFieldsAsKubectl = ({ metadata }: KubeObject): readonly ManagedFieldsEntry[] =>
+  (metadata.managedFields ?? []).filter(isOwnFieldsEntry).map((entry) => {
+    // `replicas` is left without an owner, because an apply that omits it would otherwise scale the workload to 1.
+    const { 'f:spec': spec, ...fields } = asRecord(entry.fieldsV1);
+    const { 'f:replicas': _replicas, ...otherSpec } = asRecord(spec);
+    const fieldsV1 = Object.keys(otherSpec).length === 0 ? fields : { ...fields, 'f:spec': otherSpec };
+    return { ...entry, manager: KUBECTL_APPLY_MANAGER, operation: 'Apply', fieldsV1: fieldsV1 as Json };
+  });

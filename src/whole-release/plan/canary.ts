@@ -209,7 +209,7 @@ const buildMemberApplicationPlan = (
     ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, ownsRoute: true, ...(movesPort && { movesPort }) } }),
   };
   if (member === members[0]) return { ...plan, ...ownFields };
-  return { ...plan, ...ownFields, changes: [], migrations: [], followsLead: true };
+  return { ...plan, ...ownFields, changes: [], migrations: [], fieldOwners: {}, followsLead: true };
 };
 
 const pinTargetImages = (

@@ -1,6 +1,8 @@
 // Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
 // cluster.
+
 import { createFinding, type Finding } from '../../findings/finding.ts';
+import { recordFieldOwners } from '../../kube/objects/field-owners.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { type ApplicationChange, MAX_APPLICATION_CHANGES, type PlannedApplication } from '../../model/application.ts';
 import { ok, problem } from '../../util/units.ts';
@@ -132,6 +134,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(helm !== undefined && { helm }),
     ...(isFirst && { isFirst }),
     ...(runsOnlyJobs && { runsOnlyJobs }),
+    fieldOwners: recordFieldOwners([...configHooks, ...items.filter(({ request }) => request !== null)]),
     ...(isKubectlServerSide && { isKubectlServerSide }),
     ...(keptConfig.length > 0 && { keptConfig }),
     ...(extensions.length > 0 && { extensions }),

@@ -1,67 +1,71 @@
-// Transfers the fields that the action wrote back to Helm or kubectl, so that no server-side apply hits a field conflict.
-import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
-import { buildJsonPatchRequest, buildTestOperation } from '../../kube/objects/json-patch.ts';
-import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
+// Gives the fields that a whole release wrote to their earlier owners, or to Helm or kubectl, so that no server-side
+// apply hits a field conflict.
+import { giveFieldsToOwners, isDeployToolEntry } from '../../kube/objects/field-owners.ts';
+import type { KubeObject, ManagedFieldsEntry, ObjectRef } from '../../kube/objects/objects.ts';
+import { createObjectRef, SERVICE, toCacheKey } from '../../kube/objects/objects.ts';
 import { isHelmPlannedLast } from '../../model/application.ts';
 import type { Cluster } from '../../ports/cluster.ts';
+import { updateManagedFields } from '../../rollout/reconciler/give-back-fields.ts';
 import { mapInBatches } from '../../util/batches.ts';
-import { toJson } from '../../workloads/deployment/read/shape.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
 import {
-  buildPatchToRemoveOwnFieldManager,
+  giveChartFieldsToOwners,
+  isHelmFieldsEntry,
   needsManagedFieldsRepair,
   selectRemainingFieldConflicts,
 } from '../helm/ownership.ts';
-import { transferOwnFieldsToKubectl } from '../objects/managed-fields.ts';
+import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
+import { isJobOrPod } from './job-state.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
 import {
-  buildTaskKey,
   createApiTimeoutSignal,
   createTaskFailure,
   TASK_DONE,
   type Task,
   type TaskContext,
   type TaskResult,
-  writeWithConflictRetry,
+  toTaskErrorResult,
 } from './task.ts';
 
+/**
+ * Restored fields go to their earlier owners. Released fields go to the tool that deploys the files, and not to the
+ * `kubectl edit` of an earlier hotfix, with which that tool would conflict.
+ */
+const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: boolean): Promise<TaskResult> => {
+  const { application, plan, members } = context;
+  const key = toCacheKey(ref);
+  const recorded = [plan, ...members].find(({ fieldOwners }) => fieldOwners?.[key])?.fieldOwners?.[key] ?? [];
+  const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] => {
+    if (plan.helm !== undefined)
+      return giveChartFieldsToOwners(live, isReleased ? recorded.filter(isHelmFieldsEntry) : recorded);
+    if (!isReleased) return giveFieldsToOwners(live, recorded);
+    const owners = plan.isKubectlServerSide ? listOwnFieldsAsKubectl(live) : recorded.filter(isDeployToolEntry);
+    return giveFieldsToOwners(live, owners);
+  };
+  const problem = await updateManagedFields(application.cluster, ref, buildEntries, createApiTimeoutSignal());
+  return problem === null ? TASK_DONE : toTaskErrorResult(context, ref, problem);
+};
+
 export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
-  writeWithConflictRetry(context, ref, (live) => live && buildPatchToRemoveOwnFieldManager(ref, live));
+  handOverObject(context, ref, true);
 
-/**
- * Removes the action from an object's field managers. Otherwise Helm 4 would hit a conflict on any field that the
- * action set last, even if the original value was restored.
- */
-const buildRemoveOwnFieldManagerTask = (context: TaskContext, ref: ObjectRef, step: string): Task => ({
-  key: buildTaskKey(`disown-${step}`, ref),
-  title: `remove the field manager ${OWN_FIELD_MANAGER} from ${formatObjectName(ref)}`,
-  run: () => handFieldsOverToHelm(context, ref),
-});
-
-/**
- * Gives the action's fields to `kubectl apply --server-side`. The team's next apply would otherwise fail on a route's
- * rules, or on a default that the API server filled in for the action.
- */
-const buildHandFieldsToKubectlTask = (context: TaskContext, ref: ObjectRef): Task => ({
-  key: buildTaskKey('hand-to-kubectl', ref),
-  title: `give the fields of ${formatObjectName(ref)} back to kubectl`,
-  run: () =>
-    writeWithConflictRetry(context, ref, (live) => {
-      const managedFields = live && transferOwnFieldsToKubectl(live);
-      if (live === null || managedFields === null) return null;
-      return buildJsonPatchRequest(ref, [
-        buildTestOperation('/metadata/resourceVersion', live.metadata.resourceVersion ?? ''),
-        { op: 'add', path: '/metadata/managedFields', value: toJson(managedFields) },
-      ]);
-    }),
-});
-
-const withoutDuplicateRefs = (refs: readonly ObjectRef[]): readonly ObjectRef[] => [
-  ...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values(),
-];
+/** Lists the objects that the release's tasks may have written. */
+const listWrittenObjects = ({ plan, stable, members }: TaskContext, isRolledBack: boolean): readonly ObjectRef[] => {
+  const refs = [stable, ...(plan.extensions ?? [])];
+  for (const { target } of members) {
+    refs.push({ ...stable, name: target.deployment });
+    for (const { service } of target.application?.portChanges ?? [])
+      refs.push(createObjectRef(SERVICE, stable.namespace, service));
+  }
+  for (const { ref, action, when } of plan.changes) {
+    const isAppliedAfterPromotion = !isRolledBack && (plan.helm === undefined || action === 'restart');
+    if (action !== 'delete' && (when === 'before' || when === 'canary' || isAppliedAfterPromotion)) refs.push(ref);
+  }
+  return [...refs, ...plan.migrations.map(({ ref }) => ref).filter((ref) => !isJobOrPod(ref))];
+};
 
 const listRoutesAndAutoscalers = ({ members }: TaskContext): readonly ObjectRef[] =>
   members.flatMap(({ target }) => [
@@ -69,25 +73,24 @@ const listRoutesAndAutoscalers = ({ members }: TaskContext): readonly ObjectRef[
     ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []),
   ]);
 
-/** Lists the tasks that give the fields that the action wrote to Helm or kubectl. */
-export const listHandOverTasks = (
-  context: TaskContext,
-  step: 'promote' | 'clean-up',
-  written: readonly ObjectRef[],
-): readonly Task[] => {
-  const { plan, stable, members } = context;
-  if (plan.helm === undefined) {
-    if (!plan.isKubectlServerSide) return [];
-    const changed = plan.changes.filter(({ action }) => action !== 'delete').map(({ ref }) => ref);
-    const refs = withoutDuplicateRefs([...changed, ...listRoutesAndAutoscalers(context)]);
-    return refs.map((ref) => buildHandFieldsToKubectlTask(context, ref));
-  }
-  const refs = [stable, ...members.map(({ target }) => ({ ...stable, name: target.deployment })), ...written];
-  if (step === 'promote') refs.push(...plan.changes.filter(({ when }) => when === 'before').map(({ ref }) => ref));
-  // Unless Helm runs last, this rollout still manages the routes and autoscalers, which are then not in the chart.
-  if (isHelmPlannedLast(plan)) refs.push(...listRoutesAndAutoscalers(context));
-  return withoutDuplicateRefs(refs).map((ref) => buildRemoveOwnFieldManagerTask(context, ref, step));
-};
+/** Returns the task that runs before Helm does, or the one that ends a release. */
+export const buildHandOverTask = (context: TaskContext, step: 'promote' | 'clean-up', isRolledBack = false): Task => ({
+  key: `hand-over-${step}`,
+  title: 'restore the field managers',
+  run: async () => {
+    const objects = listWrittenObjects(context, isRolledBack).map((ref) => ({ ref, isReleased: !isRolledBack }));
+    // Unless Helm needs them first, the rollout gives back the routes and autoscalers itself.
+    if (step === 'promote' && isHelmPlannedLast(context.plan))
+      objects.push(...listRoutesAndAutoscalers(context).map((ref) => ({ ref, isReleased: false })));
+    const uniqueObjects = [...new Map(objects.map((object) => [toCacheKey(object.ref), object])).values()];
+    const results = await mapInBatches(uniqueObjects, ({ ref, isReleased }) =>
+      handOverObject(context, ref, isReleased),
+    );
+    return (
+      results.find(({ kind }) => kind === 'unreachable') ?? results.find(({ kind }) => kind !== 'done') ?? TASK_DONE
+    );
+  },
+});
 
 /**
  * Checks for server-side apply conflicts again just before `helm upgrade`, because an autoscaler or a user may have set
@@ -136,10 +139,7 @@ export const repairFieldManagers = async (
 ): Promise<void> => {
   await mapInBatches(items, async ({ ref, live }) => {
     if (live === null || !needsManagedFieldsRepair(live)) return;
-    const request = buildPatchToRemoveOwnFieldManager(ref, live);
-    if (request === null) return;
-    const result = await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
-    if (result.kind === 'ok')
+    if ((await updateManagedFields(cluster, ref, giveChartFieldsToOwners, createApiTimeoutSignal())) === null)
       log(`Repaired the field managers that an earlier version left on ${formatObjectName(ref)}`);
   });
 };

@@ -2,7 +2,6 @@
 // `helm`, `apply`, `followers` or `migrations` input.
 import { isSameConfigMapOrSecret } from '../../kube/objects/config-names.ts';
 import type { ObjectRef } from '../../kube/objects/objects.ts';
-import { createObjectRef, SERVICE } from '../../kube/objects/objects.ts';
 import type {
   ApplicationChange,
   ApplicationProgress,
@@ -28,7 +27,7 @@ import {
   buildReportObjectsLeftByRollbackTask,
 } from './early-objects.ts';
 import { buildEndExtensionTask, listExtensionTasks } from './extensions.ts';
-import { listHandOverTasks } from './hand-over.ts';
+import { buildHandOverTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
 import { isJobOrPod } from './job-state.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
@@ -92,13 +91,6 @@ const listOwnPortChanges = ({ plan, members }: TaskContext): readonly PortChange
 const listOwnChartConfig = (context: TaskContext): readonly ConfigCopy[] =>
   listCanaryConfigCopies(context).filter(({ isHook }) => isHook || isHelmPlannedLast(context.plan));
 
-/** Lists the objects that the action writes itself, apart from stable, its routes and its autoscalers. */
-const listOwnWrites = (context: TaskContext): readonly ObjectRef[] => [
-  ...(context.plan.extensions ?? []),
-  ...listOwnChartConfig(context).map(({ kind, name }) => buildConfigMapOrSecretRef(context, kind, name)),
-  ...listOwnPortChanges(context).map(({ service }) => createObjectRef(SERVICE, context.stable.namespace, service)),
-];
-
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
   const { helm, migrations } = context.plan;
   if (helm === undefined || helm.rollbackTo !== undefined || migrations.some(({ isHook }) => isHook)) return [];
@@ -126,7 +118,7 @@ const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
 const listHelmTasks = (context: TaskContext): readonly Task[] => {
   const { helm } = context.plan;
   if (helm === undefined) return [];
-  return [...listHandOverTasks(context, 'promote', listOwnWrites(context)), ...listHelmUpgradeTasks(context, helm)];
+  return [buildHandOverTask(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
 };
 
 const listPromoteConfigTasks = (context: TaskContext): readonly Task[] => {
@@ -222,7 +214,7 @@ const listCleanUpTasks = (
     );
     tasks.push(...possiblyKeptChanges.map(({ ref }) => buildRemoveKeepPolicyTask(context, ref)));
   }
-  tasks.push(...listHandOverTasks(context, 'clean-up', listOwnWrites(context)));
+  tasks.push(buildHandOverTask(context, 'clean-up', isRolledBack));
   if (!isRolledBack) return tasks;
 
   if (earlyChanges.length > 0) tasks.push(buildReportObjectsLeftByRollbackTask(context, earlyChanges));

@@ -1,8 +1,10 @@
 // The e2e case `twin-server-side` compares the ordinary cases with kubectl. These involve a second field manager.
 import { expect, test } from 'vitest';
+import { giveFieldsToOwners } from '../../../src/kube/objects/field-owners.ts';
 import { CONFIG_MAP, createObjectRef } from '../../../src/kube/objects/objects.ts';
+import type { Json } from '../../../src/util/units.ts';
 import { simulateKubectlApply } from '../../../src/whole-release/objects/apply.ts';
-import { transferOwnFieldsToKubectl } from '../../../src/whole-release/objects/managed-fields.ts';
+import { listOwnFieldsAsKubectl } from '../../../src/whole-release/objects/managed-fields.ts';
 import { checkFieldsOfOtherApplyManagers } from '../../../src/whole-release/plan/apply-managers.ts';
 
 const DESIRED = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { KEPT: 'new' } };
@@ -32,10 +34,11 @@ test.each([
 });
 
 test("gives kubectl the action's fields, but not `replicas`", () => {
-  const entry = (manager: string, operation: string, spec: object) => ({
+  const entry = (manager: string, operation: string, spec: Json) => ({
     manager,
     operation,
     apiVersion: 'apps/v1',
+    fieldsType: 'FieldsV1',
     fieldsV1: { 'f:spec': spec },
   });
   const other = entry('operator', 'Update', { 'f:paused': {} });
@@ -44,12 +47,10 @@ test("gives kubectl the action's fields, but not `replicas`", () => {
     other,
     entry('canary-rollout', 'Update', { 'f:replicas': {}, 'f:revisionHistoryLimit': {} }),
   ];
+  const live = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web', managedFields } };
 
-  expect(
-    transferOwnFieldsToKubectl({
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata: { name: 'web', managedFields },
-    } as never),
-  ).toEqual([other, entry('kubectl', 'Apply', { 'f:selector': {}, 'f:revisionHistoryLimit': {} })]);
+  expect(giveFieldsToOwners(live, listOwnFieldsAsKubectl(live))).toEqual([
+    entry('kubectl', 'Apply', { 'f:selector': {}, 'f:revisionHistoryLimit': {} }),
+    other,
+  ]);
 });
