@@ -53,6 +53,7 @@ const readOwners = ({ cluster }: Shop, objects = [...cluster.context.store.objec
 
 const ROUTE = 'gateway.networking.k8s.io/v1 HTTPRoute checkout';
 const STABLE = 'apps/v1 Deployment checkout';
+const AUTOSCALER = 'autoscaling/v2 HorizontalPodAutoscaler checkout';
 
 const listObjectsManagedByAction = (shop: Shop): readonly string[] =>
   Object.entries(readOwners(shop))
@@ -90,7 +91,7 @@ const keepingOwners =
 
 const pauseAndAbort = async (shop: Shop, whilePaused: () => unknown = () => null): Promise<void> => {
   expectStatus(await shop.release(PAUSE_INPUTS), 'paused', 'paused', 0);
-  expect(listObjectsManagedByAction(shop)).toContain(ROUTE);
+  expect(listObjectsManagedByAction(shop)).toEqual(expect.arrayContaining([ROUTE, AUTOSCALER]));
   await whilePaused();
   expectStatus(await runCommandJob(shop, 'abort'), 'aborted', 'aborted-by-user', 1);
 };
