@@ -77,9 +77,16 @@ const joinSentences = (...parts: readonly string[]): string => parts.filter((par
 
 // --- heartbeat ----------------------------------------------------------------
 
+/** States the desired weight as a fact only once the router has confirmed it. */
+const describeConfirmedWeight = ({ traffic: { wanted, verified } }: Rollout): string => {
+  const confirmed = verified?.canary ?? 0;
+  if (confirmed === wanted.canary) return `at ${formatWeight(confirmed)}`;
+  return `last confirmed at ${formatWeight(confirmed)} (target ${formatWeight(wanted.canary)})`;
+};
+
 /** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
 export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
-  const weight = `Canary at ${formatWeight(rollout.traffic.wanted.canary)}`;
+  const weight = `Canary ${describeConfirmedWeight(rollout)}`;
   const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
   return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
 };
@@ -280,9 +287,10 @@ const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout
   }
 };
 
-const describePausedRollout = ({ plan, traffic, reason, paused }: Rollout, now: Ms): string => {
+const describePausedRollout = (rollout: Rollout, now: Ms): string => {
+  const { plan, reason, paused } = rollout;
   const remainingMs = Math.max(0, (paused?.since ?? now) + plan.conduct.holdMs - now);
-  return `Paused with the canary at ${formatWeight(traffic.wanted.canary)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
+  return `Paused with the canary ${describeConfirmedWeight(rollout)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
 };
 
 // --- commands and approvals ---------------------------------------------------
