@@ -25,6 +25,7 @@ import { createApplicationLogger } from './application-logger.ts';
 import type { DirectReleasePlan } from './application-preflight.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
+import { verifyNamedDeployments } from './verify-stable.ts';
 
 export interface ApplicationInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
@@ -207,7 +208,11 @@ export const runReleaseWithoutCanary = async (
       buildOutcomeOfReleaseWithoutCanary(input, planned, namespace, { status, reason, times, findings, role: null }),
     );
   };
-  if (failure === null) return finish('promoted', { code: 'completed', text: explanation, metric: null });
+  if (failure === null) {
+    const mismatch = await verifyNamedDeployments(input, planned.named);
+    if (mismatch !== null) return finish('halted', mismatch);
+    return finish('promoted', { code: 'completed', text: explanation, metric: null });
+  }
   if (!failure.isRolledBack) return finish('halted', failure.reason);
   return finish(failure.reason.code === 'cancelled' ? 'aborted' : 'rolled-back', failure.reason);
 };

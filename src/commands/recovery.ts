@@ -14,7 +14,7 @@ import type { StateStore } from '../ports/state-store.ts';
 import { canUndoPromotion, isAtUserDeployStep } from '../rollout/machine/commands.ts';
 import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../rollout/machine/gates.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
-import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
+import { hasHaltedAfterCleanup } from '../rollout/machine/phases/verify-stable.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { createContextForRollout } from '../rollout/reconciler/context.ts';
 import { isRollbackRelease } from '../rollout/reconciler/last-release.ts';
@@ -242,7 +242,7 @@ export const isRolloutOfSameRelease = (
 const shouldRunEndAfterTakeover = (input: RecoveryInput, takenRollout: Rollout, { outcome }: JobResult): boolean => {
   if (outcome.kind !== 'finished' || input.cancelled.aborted) return true;
   const { phase } = outcome.rollout;
-  if ((phase === 'halted' && !isApplicationReleaseIncomplete(outcome.rollout)) || phase === 'left') return true;
+  if ((phase === 'halted' && !hasHaltedAfterCleanup(outcome.rollout)) || phase === 'left') return true;
   return (
     isRolloutOfSameRelease(input.spec, takenRollout) && (takenRollout.phase !== 'rolling-back' || phase === 'promoted')
   );

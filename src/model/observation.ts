@@ -55,7 +55,10 @@ const versionStatusSchema = z.object({
    * Unset if the template has none.
    */
   version: textSchema.exactOptional(),
-  /** True if stable's Deployment has the new version that this rollout releases. Never set for the canary. */
+  /**
+   * True if stable's Deployment has the new version that this rollout releases. It is set for the canary only on
+   * Knative, where it means that the Service's template is the released one.
+   */
   isReleased: flagSchema,
   images: z.array(containerImageSchema).max(100),
   ...imageDigestsSchema.shape,

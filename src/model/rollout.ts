@@ -111,6 +111,7 @@ const STAGE_NAMES = [
   'finish-application',
   'clean-up-application',
   'unclaim',
+  'verify-stable',
 ] as const;
 type StageName = (typeof STAGE_NAMES)[number];
 

@@ -517,6 +517,7 @@ const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
   'finish-application': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
   'clean-up-application': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
   unclaim: { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true, isRoutine: true },
+  'verify-stable': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
 };
 
 export const getStageFlags = ({ name }: Pick<Stage, 'name'>): StageFlags => STAGE_FLAGS[name];

@@ -7,7 +7,7 @@ import type { PodNote } from '../model/outcome.ts';
 import type { PodDiagnostics } from '../model/pod-diagnostics.ts';
 import type { ReasonCode } from '../model/reason.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
+import { hasHaltedAfterCleanup } from '../rollout/machine/phases/verify-stable.ts';
 import type { Ms } from '../util/units.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
 import { buildCommandAuditSection } from './audit.ts';
@@ -184,7 +184,7 @@ const buildRolloutSections = (
   buildReportSection(null, [
     ...renderPausedRolloutNextSteps(rollout),
     renderAutoscalerNoteForPausedRollout(rollout),
-    rollout.phase === 'halted' && !isApplicationReleaseIncomplete(rollout) ? renderLastObservedState(rollout) : null,
+    rollout.phase === 'halted' && !hasHaltedAfterCleanup(rollout) ? renderLastObservedState(rollout) : null,
     ...renderHaltedRolloutAdvice(rollout),
   ]),
   buildReportSection(null, renderDryRunResults(rollout)),

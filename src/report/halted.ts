@@ -6,8 +6,8 @@ import type { ContainerImage } from '../model/plan.ts';
 import type { Rollout, VersionStatus } from '../model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
 import type { ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../model/target.ts';
-import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
 import { isStableDeployedByUser } from '../rollout/machine/phases/in-place.ts';
+import { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from '../rollout/machine/phases/verify-stable.ts';
 import { isStableUnableToTakeTraffic } from '../rollout/machine/transitions.ts';
 import { formatTime, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Json } from '../util/units.ts';
@@ -104,13 +104,17 @@ const listRouterCreatedResources = ({ made = [] }: Target): readonly string[] =>
 const listResourcesCopiedForCanary = ({ companions }: Target): readonly string[] =>
   companions.map(({ ref }) => `${ref.plural}${getApiGroup(ref) === '' ? '' : `.${getApiGroup(ref)}`}/${ref.name}`);
 
+const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is open. Find out what changed stable. Unless that was a hotfix, release again.`;
+
 /**
  * Renders the advice for a halted rollout: its state, the user's options and the commands. The read-only commands come
  * first.
  */
 export const renderHaltedRolloutAdvice = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
-  if (isApplicationReleaseIncomplete(rollout)) return [INCOMPLETE_RELEASE_ADVICE];
+  if (wasStableChangedAfterPromotion(rollout))
+    return [`**What to do.** ${inlineTextToMarkdown(CHANGED_STABLE_ADVICE)}`];
+  if (hasHaltedAfterCleanup(rollout)) return [INCOMPLETE_RELEASE_ADVICE];
   if (rollout.reason?.code === 'lock-lost') {
     return [
       `**What to do.** ${inlineTextToMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${inlineCode('command: status')} shows its progress.`)}`,
@@ -131,6 +135,7 @@ export const renderHaltedRolloutAdvice = (rollout: Rollout): readonly string[] =
 
 /** Describes which version serves traffic after a halt, and which resources must not be deleted. */
 export const describeHaltedState = (rollout: Rollout): InlineText | null => {
+  if (wasStableChangedAfterPromotion(rollout)) return CHANGED_STABLE_ADVICE;
   const { succeeds } = rollout.plan.target;
   return succeeds === undefined
     ? describeWhichDeploymentServes(rollout)

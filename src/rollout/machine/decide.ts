@@ -20,6 +20,7 @@ import { findFailoverDuringStableWait } from './phases/failover.ts';
 import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } from './phases/in-place.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 import { findFreshObservation, isTrafficSplitByRouter, type StageDefinition } from './phases/stage-definition.ts';
+import { findFailureAfterPromotion } from './phases/verify-stable.ts';
 import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
 import { findBlockedRecheckReason, findDoubtToRecheck, finishRecheck, startRecheck } from './recheck.ts';
 import { recordRolloutEvent } from './record.ts';
@@ -237,11 +238,12 @@ const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
       return enterPhase({ ...rollout, step: 0 }, 'progressing', now);
     case 'progressing':
       return finishStep(rollout, now);
-    case 'promoting':
+    case 'promoting': {
       if (rollout.undoes) return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
-      if (rollout.application?.failure !== undefined)
-        return enterTerminalPhase(rollout, 'halted', rollout.application.failure, now);
+      const failure = findFailureAfterPromotion(rollout);
+      if (failure !== null) return enterTerminalPhase(rollout, 'halted', failure, now);
       return enterTerminalPhase(rollout, 'promoted', buildCompletedReason(rollout), now);
+    }
     default:
       return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
   }

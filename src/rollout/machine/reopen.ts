@@ -101,6 +101,8 @@ const isAwaitingUserDeploy = (rollout: Rollout): boolean =>
 
 const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   if (rollout.phase === 'rolling-back') return rollout;
+  // The takeover has annotated the objects again.
+  if (rollout.stage.name === 'verify-stable') return enterStageByName(rollout, 'unclaim', now);
   // The stage that moves all traffic to the only version with ready pods runs again, because its saved weight may not
   // have been written yet.
   if (hasStageFlag(rollout.stage, 'isFailover')) {

@@ -3,9 +3,10 @@ import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../
 import { findRouterNeedForReadyStablePod } from '../../model/serving.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
-import { isApplicationReleaseIncomplete, isHelmUpgradeInProgress } from './phases/application.ts';
+import { isHelmUpgradeInProgress } from './phases/application.ts';
 import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isStableUpdatedInPlace, isUpdatedStableAtFault } from './phases/in-place.ts';
+import { hasHaltedAfterCleanup } from './phases/verify-stable.ts';
 import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
 import { updateStepRecord } from './steps.ts';
 
@@ -160,7 +161,7 @@ const STEP_VERDICT_BY_PHASE = {
 /** Returns the phase in which a rollout that is about to end can be reopened, or null if that is not possible. */
 const findPhaseForReopeningRollout = (rollout: Rollout, terminalPhase: TerminalPhase): OpenPhase | null => {
   if (terminalPhase === 'promoted' || terminalPhase === 'rolled-back') return null;
-  if (isApplicationReleaseIncomplete({ ...rollout, phase: terminalPhase })) return null;
+  if (hasHaltedAfterCleanup({ ...rollout, phase: terminalPhase })) return null;
   return isTerminalPhase(rollout.phase) ? null : rollout.phase;
 };
 
@@ -173,7 +174,7 @@ export const enterTerminalPhase = (
   ...updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
   phase,
   reason,
-  reopensAs: findPhaseForReopeningRollout(rollout, phase),
+  reopensAs: findPhaseForReopeningRollout({ ...rollout, reason }, phase),
   checks: false,
   finishedAt: phase === 'rolled-back' ? (rollout.held?.since ?? now) : now,
   open: [],

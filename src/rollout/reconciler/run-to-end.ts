@@ -10,7 +10,7 @@ import type { PodNote } from '../../ports/reporter.ts';
 import type { LockHolder, StateStore } from '../../ports/state-store.ts';
 import { withMessagesOfAllMembers } from '../machine/group/view.ts';
 import { getFailedCanaryExpiry } from '../machine/held-canary.ts';
-import { isApplicationReleaseIncomplete } from '../machine/phases/application.ts';
+import { hasHaltedAfterCleanup } from '../machine/phases/verify-stable.ts';
 import type { JobDependencies, ReconcileContext } from './context.ts';
 import { getMemberContext } from './context.ts';
 import { releaseLock } from './lease.ts';
@@ -108,7 +108,7 @@ const cleanUpStateAndLock = async (
 ): Promise<string | null> => {
   // A run that has lost the lock must make no further writes.
   if (rollout.reason?.code === 'lock-lost') return null;
-  const isOpen = (rollout.phase === 'halted' && !isApplicationReleaseIncomplete(rollout)) || rollout.phase === 'left';
+  const isOpen = (rollout.phase === 'halted' && !hasHaltedAfterCleanup(rollout)) || rollout.phase === 'left';
   if (!isOpen) {
     const signal = AbortSignal.timeout(WATCHDOG_REMOVAL_TIMEOUT_MS);
     for (const { plan } of listMembers(rollout)) await removeWatchdog(context, plan, signal);

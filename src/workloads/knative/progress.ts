@@ -43,6 +43,11 @@ const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
   return hashPodTemplate(isReleasedOrUnknown ? asRecord(target.succeeds?.before) : currentTemplate);
 };
 
+const hasReleasedTemplate = (cache: ObjectCache, target: Target): boolean => {
+  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  return service !== null && isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released);
+};
+
 const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
   if (isConditionTrue(findConditionOfCurrentGeneration(revision, 'Ready'))) return null;
   const conditionFailure = describeFailedCondition(revision, 'Ready');
@@ -70,6 +75,7 @@ const readRevisionStatus = (cache: ObjectCache, target: Target, version: Version
     endpoints: null,
     rolledOut: isReady,
     template: version === 'stable' ? hashStableTemplate(cache, target) : hashPodTemplate({ spec }),
+    ...(version === 'canary' && hasReleasedTemplate(cache, target) && { isReleased: true }),
     images: listPodSpecContainers(spec).map(({ name, image }) => ({ container: name, image })),
     imageIds: digests.filter((digest) => digest !== null && digest !== '').sort() as readonly string[],
     problem: describeRevisionProblem(revision, pods),

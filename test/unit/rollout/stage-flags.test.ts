@@ -13,7 +13,7 @@ const listStagesWithFlag = (flag: Parameters<typeof hasStageFlag>[1]): readonly 
 
 describe('stage flags', () => {
   test.each([
-    ['isCleanup', [{ name: 'drain' }, ...cleanupStages]],
+    ['isCleanup', [{ name: 'drain' }, ...cleanupStages, { name: 'verify-stable' }]],
     ['isHelmHandover', helmHandoverStages],
     ['isFailover', failoverStages],
     ['isFallbackToCanary', fallbackToCanaryStages],

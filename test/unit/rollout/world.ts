@@ -392,12 +392,15 @@ export const observeSimulatedWorld = (
         ? { kind: 'pending', waitingFor: '0 of 3 pods of stable ready' }
         : effect.stage && { kind: 'done' },
     restored: !world.hasEntry && !world.isPinned,
-    stable: buildVersionStatus(
-      stableReplicas,
-      hasPods ? stableReplicas : 0,
-      world.stableImage === 'old' ? template : 'template-2',
-      getContainerInstances('stable', 0),
-    ),
+    stable: {
+      ...buildVersionStatus(
+        stableReplicas,
+        hasPods ? stableReplicas : 0,
+        world.stableImage === 'old' ? template : 'template-2',
+        getContainerInstances('stable', 0),
+      ),
+      ...(world.stableImage === 'new' && plan.target.succeeds === undefined && { isReleased: true }),
+    },
     canary:
       canary === null
         ? null
@@ -408,6 +411,7 @@ export const observeSimulatedWorld = (
               'template-2',
               getContainerInstances('canary', world.restarts),
             ),
+            ...(plan.target.succeeds !== undefined && { isReleased: true }),
             images: world.pair === 'found' ? [] : plan.target.images,
           },
   };

@@ -23,6 +23,8 @@ export const SECTIONS = {
   canaryRemoval: AFTER_STEPS + 7,
   /** The lead applies the routes and deletes the copies of the config, so all canaries must be gone. */
   finish: AFTER_STEPS + 8,
+  /** The lead's last tasks may write any member's stable, so no member reads its own back before they have ended. */
+  verification: AFTER_STEPS + 9,
 } as const;
 
 const FINISH_STAGES: readonly StageName[] = ['finish-application', 'clean-up-application', 'unclaim'];
@@ -46,6 +48,7 @@ const getPromotionSection = ({ stage }: Rollout): number => {
 /** Returns the section that a member is in, or in which it has halted or paused. */
 export const getSection = (rollout: Rollout): number => {
   const { stage } = rollout;
+  if (stage.name === 'verify-stable') return SECTIONS.verification;
   if (FINISH_STAGES.includes(stage.name)) return SECTIONS.finish;
   switch (rollout.reopensAs ?? rollout.phase) {
     case 'preparing':

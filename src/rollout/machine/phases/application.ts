@@ -101,10 +101,3 @@ export const helmHandoverStages: readonly StageDefinition[] = [
  */
 export const isHelmUpgradeInProgress = ({ plan, stage }: Rollout): boolean =>
   plan.target.application?.helm !== undefined && hasStageFlag(stage, 'isPartOfHelmUpgrade');
-
-/**
- * True if stable has the new version and all traffic, but the rest of the release failed. Such a rollout cannot be
- * reopened, so the next run starts from scratch.
- */
-export const isApplicationReleaseIncomplete = ({ phase, stage, application }: Rollout): boolean =>
-  phase === 'halted' && stage.name === 'unclaim' && application?.failure !== undefined;

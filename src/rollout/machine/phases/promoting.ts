@@ -29,6 +29,7 @@ import {
   type StageDefinition,
   willCanaryBecomeStable,
 } from './stage-definition.ts';
+import { verifyStableStage } from './verify-stable.ts';
 
 /** True if all traffic moves to the canary before stable is updated. */
 const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpdatedUnderTraffic(plan);
@@ -212,6 +213,7 @@ export const promotingStages: readonly StageDefinition[] = [
     onFailure: 'go-on',
   }),
   ...cleanupStages,
+  verifyStableStage,
 ];
 
 /**

@@ -42,7 +42,10 @@ const buildReadyStatus = (template: string): VersionStatus => ({
 /** A mock workload whose stable and canary are always ready. */
 const alwaysReadyWorkload: Workload = {
   ...mockWorkload,
-  observe: () => ({ stable: buildReadyStatus('template-1'), canary: buildReadyStatus('template-2') }),
+  observe: () => ({
+    stable: { ...buildReadyStatus('template-1'), isReleased: true },
+    canary: buildReadyStatus('template-2'),
+  }),
 };
 
 const twoStepPlan: Plan = buildSplitRoutePlan({ metrics: [], steps: buildSplitRoutePlan().steps.slice(0, 2) });
