@@ -140,6 +140,8 @@ const resumeRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
  * stage is verified and analysed as usual.
  */
 const promoteRollout = (rollout: Rollout, now: Ms): Rollout => {
+  // Starting the promotion again would put the canary's Service back into the route, although it may be deleted.
+  if (hasStageFlag(rollout.stage, 'isCleanup')) return { ...rollout, reason: null };
   if (rollout.committedAt !== null) {
     const resetRollout = { ...rollout, reason: null, metrics: rollout.metrics.map(withoutEvidence) };
     return enterStageByName(dropCancellableEffects(resetRollout), 'update-stable', now);
