@@ -108,6 +108,8 @@ export type ProcessFate = 'dead' | 'alive';
 export interface CrashProxyOptions {
   /** The API server's certificate, in PEM format. */
   readonly certificate: string;
+  /** The certificate's key. With it the proxy serves TLS, without which Helm sends no credentials. */
+  readonly key?: string;
   /** If null, the proxy only records the writes. */
   readonly point: CrashPoint | null;
   /**
@@ -180,7 +182,7 @@ const recordWrite = (proxyState: ProxyState, incoming: http.IncomingMessage, bod
  * Starts a proxy in front of the stack's API server that records one process's writes, and interrupts it at the crash
  * point.
  */
-export const startCrashProxy = async ({ certificate, point, crash }: CrashProxyOptions): Promise<CrashProxy> => {
+export const startCrashProxy = async ({ certificate, key, point, crash }: CrashProxyOptions): Promise<CrashProxy> => {
   const agent = new https.Agent({ keepAlive: true, ca: certificate });
   const proxyState: ProxyState = {
     writes: [],
@@ -218,14 +220,15 @@ export const startCrashProxy = async ({ certificate, point, crash }: CrashProxyO
     if (isTrackedWrite) return proxyWrite(incoming, recordWrite(proxyState, request, content));
     relayResponse(response, await forwardToApiServer(agent, incoming), null);
   };
-  const server = http.createServer((request, response) => {
+  const server = key === undefined ? http.createServer() : https.createServer({ cert: certificate, key });
+  server.on('request', (request: http.IncomingMessage, response: http.ServerResponse) => {
     proxyRequest(request, response).catch(() => request.destroy());
   });
   server.keepAliveTimeout = 120_000; // Exceeds the client's keep-alive, so that the proxy never closes a connection that is about to be reused.
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   return {
-    url: `http://127.0.0.1:${port}`,
+    url: `${key === undefined ? 'http' : 'https'}://127.0.0.1:${port}`,
     writes: proxyState.writes,
     getCrash: () => proxyState.struck,
     close: () => {

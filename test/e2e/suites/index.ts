@@ -51,6 +51,7 @@ import { sweepSuite } from './sweep.ts';
 import { twoRolloutsSuite } from './two.ts';
 import { watchdogSuite } from './watchdog.ts';
 import { wavesSuite } from './waves/index.ts';
+import { historiesSuite } from './whole/histories/index.ts';
 import { wholeReleaseSuite } from './whole/index.ts';
 import { workerSuite } from './worker.ts';
 
@@ -110,6 +111,7 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   examplesSuite,
   manifestsSuite,
   wholeReleaseSuite,
+  historiesSuite,
 ];
 
 /**
@@ -140,4 +142,5 @@ export const SHORT_FORM_SUITES: readonly E2eSuite[] = [
   examplesSuite,
   manifestsSuite,
   wholeReleaseSuite,
+  historiesSuite,
 ];

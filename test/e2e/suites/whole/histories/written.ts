@@ -1,0 +1,96 @@
+// Lists histories that once went wrong, and that a seed draws rarely or never.
+import { type AppLayout, type AppVersion, PLAIN_VERSION } from './application.ts';
+import type { FilesRelease, History, HistoryStep, ReleaseEnding, TeamTool } from './history.ts';
+
+interface WrittenHistory {
+  readonly name: string;
+  readonly tools: readonly TeamTool[];
+  readonly layout?: Partial<AppLayout>;
+  readonly installed?: Partial<AppVersion>;
+  readonly steps: readonly HistoryStep[];
+}
+
+const HELM: readonly TeamTool[] = ['helm-3', 'helm-4'];
+const APPLY_AND_HELM: readonly TeamTool[] = ['kubectl', ...HELM];
+const ROLLBACK: HistoryStep = { kind: 'rollback' };
+const BAD: ReleaseEnding = { kind: 'bad' };
+/** With the routes outside the chart, Helm is the first to write the worker. */
+const INSIDE_HELM = /^PATCH deployments\/worker$/;
+
+const buildVersion = (number: number, changes: Partial<AppVersion>): AppVersion => ({
+  ...PLAIN_VERSION,
+  ...{ tag: `v${number}`, apiTag: `v${number}`, commit: `c${number}` },
+  ...changes,
+});
+
+const release = (
+  number: number,
+  changes: Partial<AppVersion>,
+  ending: ReleaseEnding = { kind: 'promoted' },
+): FilesRelease => ({
+  kind: 'release',
+  version: buildVersion(number, ending.kind === 'bad' ? { ...changes, tag: `v${number}-bad100` } : changes),
+  ending,
+  prune: true,
+});
+
+const DEFINITIONS: readonly WrittenHistory[] = [
+  {
+    name: 'hooks-change-stable',
+    tools: HELM,
+    layout: { hasHooks: true },
+    steps: [release(1, { readable: ['secrets'], workerQueue: 'q1' }, BAD)],
+  },
+  { name: 'new-access', tools: APPLY_AND_HELM, steps: [release(1, { hasWideAccess: true }, BAD)] },
+  {
+    name: 'kept-database',
+    tools: APPLY_AND_HELM,
+    steps: [release(1, { databaseReplicas: 1 }, BAD), release(2, {})],
+  },
+  {
+    name: 'larger-claim',
+    tools: APPLY_AND_HELM,
+    installed: { mediaGi: 1 },
+    steps: [release(1, { mediaGi: 5 }), ROLLBACK],
+  },
+  {
+    name: 'scaled-database',
+    tools: APPLY_AND_HELM,
+    installed: { databaseReplicas: 1 },
+    steps: [release(1, { databaseReplicas: 2 }), ROLLBACK],
+  },
+  {
+    name: 'pruned-service',
+    tools: APPLY_AND_HELM,
+    installed: { search: 'search' },
+    steps: [release(1, { search: 'finder' }), ROLLBACK],
+  },
+  {
+    name: 'killed-rollback',
+    tools: HELM,
+    steps: [
+      { kind: 'team-deploy', version: buildVersion(1, { databaseReplicas: 1 }) },
+      { kind: 'rollback', kill: { at: INSIDE_HELM, sweep: true, again: 'new-run' } },
+    ],
+  },
+  {
+    name: 'killed-then-api',
+    tools: HELM,
+    layout: { services: ['web', 'api'] },
+    installed: { databaseReplicas: 1 },
+    steps: [
+      release(1, { databaseReplicas: 1 }, { kind: 'killed', at: INSIDE_HELM, recovery: 'none' }),
+      { ...release(2, { databaseReplicas: 1, tag: 'v1' }), deployment: 'api' },
+    ],
+  },
+];
+
+export const WRITTEN_HISTORIES: readonly History[] = DEFINITIONS.flatMap(({ name, tools, layout, installed, steps }) =>
+  tools.map((tool) => ({
+    name: `${name}-${tool}`,
+    tool,
+    layout: { services: ['web'], hasRoutesInFiles: false, hasHooks: false, ...layout },
+    installed: { ...PLAIN_VERSION, ...installed },
+    steps,
+  })),
+);
