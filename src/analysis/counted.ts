@@ -9,9 +9,11 @@ import { ALL_TRAFFIC } from '../util/units.ts';
 import { isVersionWithoutUsers, withoutDuplicateScrapes } from './comparison/baseline.ts';
 import {
   compareCanaryAndStableScrapes,
+  getEvidenceStepIndex,
   type ScrapedReadings,
   withoutProvisionalEvidence,
 } from './comparison/comparing.ts';
+import { markStepStartInTotals } from './comparison/counted-requests.ts';
 import { addRequestCounts } from './comparison/evidence.ts';
 import { type EvidenceSpec, getMetricCalibration } from './comparison/verdict.ts';
 import {
@@ -21,8 +23,10 @@ import {
   sumScrapedRequestsAndFailures,
 } from './counting/counting.ts';
 import { countScrapesPerPod } from './counting/direct-scrape.ts';
+import { closeUncountedGap } from './counting/gap.ts';
 import type { CountingGap } from './counting/increments.ts';
 import { mayCanaryHaveNoRequests } from './counting/low-traffic.ts';
+import { updateShareMeasurement } from './counting/measured-share.ts';
 import { buildNewSeriesOptions, buildUpdatedStableSeriesOptions, withAppPodNames } from './counting/new-series.ts';
 import { findNonCounterSelectorKey } from './counting/no-counter.ts';
 import { findStableUpdateWindow } from './counting/stable-update.ts';
@@ -70,16 +74,22 @@ export const updateCounterMetric = (
   // caused the rollback.
   const baseState = rollout.phase === 'rolling-back' ? before : withoutProvisionalEvidence(before);
   // Evidence about the canary does not apply to the updated stable.
-  const metric = before.subject === subject ? baseState : { ...withoutEvidence(before), subject };
+  const current = before.subject === subject ? baseState : { ...withoutEvidence(before), subject };
+  const step = getEvidenceStepIndex(rollout, subject);
+  const metric = { ...current, streams: current.streams.map((stream) => markStepStartInTotals(stream, step)) };
   const poll = {
     spec,
-    since: getCountingStartTime(rollout, before),
+    since: {
+      canary: getCountingStartTime(rollout, before, 'canary'),
+      stable: getCountingStartTime(rollout, before, 'stable'),
+    },
     now,
     getSample: filterVersionSamples(rollout, before, spec, getSample),
   };
   const canary = updateVersionCounts(rollout, metric, 'canary', poll);
   const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
-  const withObservedShare = updateObservedTrafficShare(stable.metric, [canary.gap, stable.gap]);
+  const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
+  const withObservedShare = updateObservedTrafficShare(measured, [canary.gap, stable.gap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
   const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
   const noDataReason = subject === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
@@ -92,7 +102,7 @@ export const updateCounterMetric = (
 interface Poll {
   readonly spec: EvidenceSpec;
   readonly getSample: SampleLookup;
-  readonly since: Ms;
+  readonly since: Readonly<Record<VersionRole, Ms>>;
   readonly now: Ms;
 }
 
@@ -114,7 +124,7 @@ const filterVersionSamples = (
 };
 
 const NO_REQUESTS = { arm: 'canary', kind: 'counters', requests: [], failures: [] } as const;
-const NOT_SCRAPED = { readings: [], targets: 0, dropped: [] } as const;
+const NOT_SCRAPED = { readings: [], targets: 0, dropped: [], counts: null } as const;
 
 /**
  * Returns the time from which scrapes are analysed. A scrape that was stored just before the current step began, but
@@ -126,12 +136,26 @@ const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
   return Math.min(since, first?.startedAt ?? since);
 };
 
+/**
+ * Returns the time from which a new series counts towards the totals. They also cover a period without a job, and a
+ * canary pod whose first scrape came between the last query and the current stage.
+ */
+const getTotalsStartTime = (
+  { uncountedSince, sampledAt, total }: MetricState,
+  version: VersionRole,
+  stepSince: Ms,
+): Ms => {
+  const hasCountedCanary = version === 'canary' && total.canary.requests > 0;
+  return uncountedSince?.[version] ?? (hasCountedCanary ? Math.min(stepSince, sampledAt ?? stepSince) : stepSince);
+};
+
 const buildCountingOptions = (
   rollout: Rollout,
   metric: MetricState,
   version: VersionRole,
-  { spec, getSample, since, now }: Poll,
+  { spec, getSample, since: { [version]: stepSince }, now }: Poll,
 ): CountingOptions => {
+  const since = getTotalsStartTime(metric, version, stepSince);
   const { plan, observation, smoked } = rollout;
   const { signals } = spec;
   const isScrapedCanary = version === 'canary' && spec.store === undefined;
@@ -141,6 +165,7 @@ const buildCountingOptions = (
     arm: version,
     bounds: metric.streams.map(({ bound }) => bound),
     since,
+    stepSince,
     scrapeMs: plan.timings.counterMs,
     ignoreFirstMs: plan.judgement.ignoreFirstMs,
     // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
@@ -148,7 +173,7 @@ const buildCountingOptions = (
     bornAfter: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
     ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: getSample('stable'), since, signals })),
     ...(version === 'stable' && buildUpdatedStableSeriesOptions(rollout, metric, { since, signals })),
-    ...(spec.store === undefined && { analysedSince: getAnalysisStartTime(rollout, since) }),
+    ...(spec.store === undefined && { analysedSince: getAnalysisStartTime(rollout, stepSince) }),
     signals,
     checks: isScrapedCanary && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
     update: findStableUpdateWindow(rollout, metric, version),
@@ -173,15 +198,23 @@ const hasRouterDeletedIdleSeries = (rollout: Rollout, version: VersionRole, { sp
   return traffic.wanted.canary === 0 && (committedAt !== null || hasStageFlag(stage, 'isRecheck'));
 };
 
+interface VersionUpdate extends MetricUpdate, ScrapedReadings {
+  /** Why the version has no usable data, or null if it has. */
+  readonly why: string | null;
+  readonly gap: CountingGap;
+  readonly counts: PollCounts | null;
+}
+
 const updateVersionCounts = (
   rollout: Rollout,
   metric: MetricState,
   version: VersionRole,
   poll: Poll,
-): MetricUpdate & ScrapedReadings & { readonly why: string | null; readonly gap: CountingGap } => {
+): VersionUpdate => {
   const sample = poll.getSample(version);
+  if (isVersionWithoutUsers(rollout, poll.spec, version))
+    return { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users'), why: null, gap: 'none' };
   if (
-    isVersionWithoutUsers(rollout, poll.spec, version) ||
     hasRouterDeletedIdleSeries(rollout, version, poll) ||
     (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
   )
@@ -199,9 +232,12 @@ const updateVersionCounts = (
   // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
   const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
   const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysed: [] } : pollCounts;
-  const next = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
+  const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
+  const samples = [poll.getSample('canary'), poll.getSample('stable')];
+  const next = pollCounts.gap === 'open' ? counted : closeUncountedGap(counted, version, samples);
   return {
     why: null,
+    counts: pollCounts,
     dropped: pollCounts.dropped,
     gap: pollCounts.gap,
     readings: pollCounts.analysed,
@@ -287,6 +323,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   doubts: pollCounts.doubts,
   lives: pollCounts.lives,
   routes: pollCounts.routes,
+  ...(pollCounts.countedAhead && { countedAhead: pollCounts.countedAhead }),
   streams: metric.streams.map((stream, index) => ({
     ...stream,
     total: {
@@ -326,16 +363,21 @@ const mergeFailuresByPod = (
 };
 
 /**
- * Returns the time from which requests are counted. A resumed rollout never counts from before its last sample, so that
+ * Returns the time from which a step's requests are counted. A resumed rollout never counts from before its last sample, so that
  * no request is counted twice. If the step's weight is still in place, counting continues exactly at that sample, so
  * that no request is skipped.
  */
-const getCountingStartTime = (rollout: Rollout, { cursors, sampledAt }: MetricState): Ms => {
-  const isResumed = Object.keys(cursors).length === 0 && sampledAt !== null;
+const getCountingStartTime = (
+  rollout: Rollout,
+  { cursors, sampledAt, uncountedSince }: MetricState,
+  version: VersionRole,
+): Ms => {
+  const resumedFrom = uncountedSince?.[version] ?? (Object.keys(cursors).length === 0 ? sampledAt : null);
+  const isResumed = resumedFrom !== null;
   const countsFromStepStart =
     hasStageFlag(rollout.stage, 'holdsStep') || (isResumed && isStepWeightStillApplied(rollout));
   const since = countsFromStepStart ? getStepStartTime(rollout) : rollout.stage.since;
-  return isResumed ? Math.max(since, sampledAt) : since;
+  return isResumed ? Math.max(since, resumedFrom) : since;
 };
 
 const isStepWeightStillApplied = ({ phase, stage }: Rollout): boolean =>

@@ -83,6 +83,7 @@ export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState
   shareScrapes: 0,
   shareMs: { stable: 0, canary: 0 },
   unshared: NO_PENDING_SHARE,
+  shareMeasurement: undefined,
   quietScrapes: 0,
   value: { stable: null, canary: null },
   measurements: 0,

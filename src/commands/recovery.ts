@@ -2,7 +2,7 @@ import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { hashManifestTemplate, listRequestedImages } from '../kube/objects/manifest.ts';
 import type { RolloutCommand } from '../model/command.ts';
-import { getStateOwner, listNamedDeployments } from '../model/group.ts';
+import { getStateOwner, listMembers, listNamedDeployments } from '../model/group.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
@@ -11,6 +11,8 @@ import type { Rollout } from '../model/rollout.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../model/run-order.ts';
 import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
+import { describeUserImpact } from '../report/harm.ts';
+import { inlineTextToPlain } from '../report/inline.ts';
 import { canUndoPromotion, isAtUserDeployStep } from '../rollout/machine/commands.ts';
 import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../rollout/machine/gates.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
@@ -144,7 +146,22 @@ const tryRecoverOpenRollout = async (
   const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.first);
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
     return { kind: 'ended', result: reconcileResult };
+  logImpactOfRecoveredRollout(input, reconcileResult);
   return { kind: 'free', warning: buildOlderRunWarning(input, takeover.rollout.plan.run) };
+};
+
+/** Logs what a recovered rollout cost its users, for a job whose own report is about something else. */
+export const logImpactOfRecoveredRollout = (
+  { clock, log }: Pick<RecoveryInput, 'clock' | 'log'>,
+  { outcome }: JobResult,
+): void => {
+  if (outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return;
+  for (const member of listMembers(outcome.rollout)) {
+    const impact = describeUserImpact(member);
+    if (impact === null) continue;
+    const text = `Impact of the rollout of ${member.plan.target.deployment}: ${inlineTextToPlain(impact)}`;
+    log({ at: clock.now(), group: 'Roll back', level: 'info', text });
+  }
 };
 
 /** Returns the rejection if this run may not end the open rollout of another release, and otherwise null. */

@@ -19,7 +19,7 @@ import {
 } from '../rollout/reconciler/takeover.ts';
 import { formatTime } from '../util/format.ts';
 import type { ControlInput } from './control.ts';
-import { ORPHANED_ROLLOUT_REASON } from './recovery.ts';
+import { logImpactOfRecoveredRollout, ORPHANED_ROLLOUT_REASON } from './recovery.ts';
 import { listMemberEntries, listTargetRollouts, loadRolloutEntry } from './status.ts';
 
 /**
@@ -96,11 +96,14 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
   if (takeover.kind === 'held')
     return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
   if (takeover.kind !== 'taken') return { ...initialEntry, lock: 'free', note: takeover.why, failed: true };
-  const { outcome } = await runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  const result = await runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  logImpactOfRecoveredRollout(deps, result);
+  const { outcome } = result;
   const finalRollout = outcome.kind === 'finished' ? outcome.rollout : takeover.rollout;
   return {
     ...initialEntry,
     rollout: finalRollout,
+    isTakenOver: true,
     lock: 'free',
     note: describeSweptRollout(finalRollout),
     failed: finalRollout.phase === 'halted',

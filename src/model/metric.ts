@@ -27,6 +27,8 @@ const requestCountsSchema = z.object({ requests: countSchema, failures: countSch
  */
 export type RequestCounts = Infer<typeof requestCountsSchema>;
 
+export type CountsByVersion = Readonly<Record<VersionRole, RequestCounts>>;
+
 /** The requests that stable served although the route sent it no traffic, and how long they were counted for. */
 export const bypassCountSchema = z.object({ requests: z.number().min(0), ms: elapsedSchema });
 
@@ -191,6 +193,14 @@ const streamSchema = z.object({
    * zero after a mirroring or `match` step.
    */
   total: buildPerVersionSchema(requestCountsSchema),
+  /**
+   * The value of `total` before each step of the current evidence. Unset if an earlier version of the action saved the
+   * state.
+   */
+  totalsBeforeStep: z
+    .array(z.object({ step: countSchema, total: buildPerVersionSchema(requestCountsSchema) }))
+    .max(1000)
+    .exactOptional(),
   /** The state of the sequential test that compares how often the two versions' requests fail or are too slow. */
   evidence: evidenceSchema,
   /**
@@ -346,7 +356,7 @@ export const metricStateSchema = z.object({
   total: buildPerVersionSchema(requestCountsSchema),
   /**
    * The number of requests that each version served since the weight was verified, counted only between scrapes after
-   * that time. The canary's measured share of the traffic is computed from them.
+   * that time. They check the weight and estimate the request rate. The reports use `shareMeasurement` instead.
    */
   share: buildPerVersionSchema(countSchema),
   /** The number of scrapes that the canary's measured share of the traffic (`share`) is based on. */
@@ -412,6 +422,18 @@ export const metricStateSchema = z.object({
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
   isPartial: flagSchema,
+  /**
+   * For each version, the start of a period without a job whose requests have not been counted yet, or null. Unset if
+   * the rollout was never reopened.
+   */
+  uncountedSince: buildPerVersionSchema(instantSchema.nullable()).exactOptional(),
+  /** True if the metrics provider had no history for a period without a job, as when pods are only scraped directly. */
+  isGapLost: flagSchema,
+  /**
+   * The sums of each pod's counters at its last direct scrape, which Prometheus may not have caught up with. The key is
+   * the version and pod.
+   */
+  countedAhead: z.record(z.string().max(300), requestCountsSchema).exactOptional(),
   /** The 5xx responses that a user-written `failures` selector misses, counted from the first such response on. */
   uncounted: buildPerVersionSchema(uncountedErrorsSchema).exactOptional(),
   /**
@@ -460,6 +482,29 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
    * same period arrive. This field is not saved, so provisional counts become final when a rollout is resumed.
    */
   readonly recent?: RecentReadings | undefined;
+  /** The requests from which the reports take the canary's share at the current weight. This field is not saved. */
+  readonly shareMeasurement?: ShareMeasurement | undefined;
+}
+
+/** The requests that one scrape target counted for a version between two of its scrapes. */
+export interface PodRequestTally extends Pick<ScrapeReading, 'pod' | 'from' | 'to' | 'requests'> {
+  readonly version: VersionRole;
+}
+
+/** A part of a step in which neither version's number of ready pods changed. */
+export interface SharePeriod {
+  /** Each version's ready pods. Null if the metric's series do not name them, as with a router's metrics. */
+  readonly ready: Readonly<Record<VersionRole, number | null>>;
+  readonly since: Ms;
+  readonly tallies: readonly PodRequestTally[];
+  /** The scrapes during which another pod may have become ready. */
+  readonly unconfirmed: readonly PodRequestTally[];
+}
+
+export interface ShareMeasurement {
+  /** Each version's requests in the earlier periods of the step. */
+  readonly earlier: Readonly<Record<VersionRole, number>>;
+  readonly period: SharePeriod;
 }
 
 /**

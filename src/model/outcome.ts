@@ -103,6 +103,8 @@ export interface RolloutEntry {
   readonly note: string | null;
   /** Set by `command: status` if the lock's holder has stopped renewing it. */
   readonly seemsLost?: true;
+  /** Set by `command: sweep` if it took the lock and ran the rollout, so that the counts are up to date. */
+  readonly isTakenOver?: true;
   /** True if the state cannot be read, or if `command: sweep` could not recover the rollout or found it halted. */
   readonly failed: boolean;
 }

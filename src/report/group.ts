@@ -87,7 +87,9 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
     cell: ({ deployment }) => {
       const member = findMemberByName(members, deployment);
       const harm = member && countCanaryRequestsAndFailures(member);
-      return harm?.requests ? inlineText`${formatRate(harm.failures, harm.requests)}` : inlineText``;
+      return harm?.requests
+        ? inlineText`${harm.isLowerBound ? 'at least ' : ''}${formatRate(harm.failures, harm.requests)}`
+        : inlineText``;
     },
   };
   return buildReportSection(null, [renderGroupTable(rows, [errorsColumn])]);

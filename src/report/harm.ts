@@ -1,12 +1,14 @@
 // Counts the user requests that failed on the canary.
 
 import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
+import { hasUncountedCanaryGap } from '../analysis/counting/gap.ts';
 import { findDelayedErrorCountProvider } from '../analysis/counting/planned-buckets.ts';
 import { REQUESTS_KEY, type RouteCounts, sumCountsOverHttpRoutes, sumMatchingRouteCounts } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import { hasStickySessions } from '../model/sticky.ts';
 import { isClientAbortStatus, isClientError } from '../promql/statuses.ts';
 import { formatCount } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
 
 export interface CanaryHarm {
@@ -57,17 +59,22 @@ const estimateUnansweredRequests = (
   return Math.max(0, Math.round(missingByStep.reduce((sum, count) => sum + count, 0)));
 };
 
-const areCanaryCountsIncomplete = (
-  { plan, traffic, pods }: Rollout,
-  { isPartial, scrapedUntil, counts }: MetricState,
-): boolean =>
-  findDelayedErrorCountProvider(plan) !== null ||
-  isPartial === true ||
-  (pods?.canary.restarts ?? 0) > 0 ||
-  (scrapedUntil !== undefined && scrapedUntil < (traffic.wayBackDoneAt ?? 0)) ||
+/** Returns when the canary's traffic ended for good, or 0 if it has not. */
+const getCanaryTrafficEnd = ({ traffic, phase, weightChanges }: Rollout): Ms =>
+  traffic.wayBackDoneAt ??
+  (phase === 'promoted' ? (weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
+
+const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
+  findDelayedErrorCountProvider(rollout.plan) !== null ||
+  metric.isPartial === true ||
+  hasUncountedCanaryGap(metric) ||
+  // Under Flagger or Argo Rollouts, each job counts from its own start.
+  (rollout.plan.engine !== undefined && rollout.unwatched.length > 0) ||
+  (rollout.pods?.canary.restarts ?? 0) > 0 ||
+  (metric.scrapedUntil !== undefined && metric.scrapedUntil < getCanaryTrafficEnd(rollout)) ||
   // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
   // hang uncounted.
-  sumMatchingRouteCounts(counts?.canary ?? {}, isClientAbortStatus) > 0;
+  sumMatchingRouteCounts(metric.counts?.canary ?? {}, isClientAbortStatus) > 0;
 
 /**
  * Returns the canary's request and failure counts, from the counter metric with the most failures. Returns null if the
@@ -81,14 +88,36 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
       const unanswered = estimateUnansweredRequests(rollout, metric);
       const isLowerBound =
         unanswered !== null || rollout.reason?.cause === 'unanswered' || areCanaryCountsIncomplete(rollout, metric);
+      const requests = Math.round(metric.total.canary.requests);
       return {
-        requests: metric.total.canary.requests,
-        failures: countFailedUserRequests(rollout, metric),
+        requests,
+        failures: Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))),
         isLowerBound,
         unanswered,
       };
     });
   return harms.toSorted((a, b) => b.failures - a.failures || b.requests - a.requests)[0] ?? null;
+};
+
+/** The canary's user requests and failures in `result`. The counts are null if no metric counts requests. */
+export interface ResultHarm {
+  readonly canaryRequests: number | null;
+  readonly canaryFailures: number | null;
+  /** True if some of the canary's requests were not counted. Unset if there is no sign of that. */
+  readonly isLowerBound?: true;
+  /** The estimated requests that the canary never responded to. Unset unless they caused the rollback. */
+  readonly canaryUnanswered?: number;
+}
+
+export const buildHarmOutput = (rollout: Rollout | null): ResultHarm => {
+  if (rollout === null) return { canaryRequests: 0, canaryFailures: 0 };
+  const harm = countCanaryRequestsAndFailures(rollout);
+  return {
+    canaryRequests: harm?.requests ?? null,
+    canaryFailures: harm?.failures ?? null,
+    ...(harm?.isLowerBound && { isLowerBound: true }),
+    ...(harm?.unanswered != null && { canaryUnanswered: harm.unanswered }),
+  };
 };
 
 /** Without a label for them, probes are subtracted from the successes only, so those that fail remain in the count. */
@@ -100,6 +129,7 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   const harm = countCanaryRequestsAndFailures(rollout);
   if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
+  const sent = harm.isLowerBound ? `at least ${requests}` : requests;
   if (harm.unanswered !== null) {
     const count = `${formatCount(harm.unanswered)} user requests`;
     // A sticky client that gets no response gets no cookie either, so the weight says little about its requests.
@@ -112,9 +142,11 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.reason?.cause === 'unanswered')
     return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
   if (harm.isLowerBound && harm.failures === 0)
-    return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${requests} sent to the canary.`;
+    return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))
-    return inlineText`${boldText(inlineText`${failures} of ${requests} counted requests failed`)} on the canary. The metric also counts failed probes, for example while a pod shuts down.`;
+    return inlineText`${boldText(inlineText`${harm.isLowerBound ? 'At least ' : ''}${failures} of ${requests} counted requests failed`)} on the canary. The metric also counts failed probes, for example while a pod shuts down.`;
   const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
-  return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${requests} sent to the canary.`;
+  // The verdict has smaller counts of the same metric, so the sentence says how the two differ.
+  const period = rollout.reason?.code === 'metric-failed' ? ', including those after the verdict' : '';
+  return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${sent} sent to the canary${period}.`;
 };

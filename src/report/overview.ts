@@ -8,12 +8,15 @@ import { formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { describeExternalControllerStatus } from './controllers/describe.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
+import { buildHarmOutput, describeUserImpact, type ResultHarm } from './harm.ts';
 import {
+  boldText,
   buildWorkflowRunLink,
   EMPTY_INLINE_TEXT,
   type InlineText,
   inlineCode,
   inlineText,
+  inlineTextToMarkdown,
   joinInlineText,
   linkWorkflowRunsInMessage,
   messageToInlineText,
@@ -61,10 +64,12 @@ export interface ResultRollout {
   readonly runUrl: string | null;
   readonly note: string | null;
   readonly failed: boolean;
+  /** The canary's requests and failures. Only set for a rollout that this sweep took over. */
+  readonly harm?: ResultHarm;
 }
 
 export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): readonly ResultRollout[] =>
-  entries.map(({ namespace, deployment, rollout, lock, runUrl, note, failed }) => {
+  entries.map(({ namespace, deployment, rollout, lock, runUrl, note, failed, isTakenOver }) => {
     const newVersionShare = rollout === null ? null : getNewVersionTrafficShare(rollout);
     const deadline = rollout === null ? null : findWaitDeadline(rollout);
     const cluster = rollout?.plan.run.cluster;
@@ -85,6 +90,7 @@ export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): reado
       runUrl,
       note,
       failed,
+      ...(isTakenOver && rollout !== null && { harm: buildHarmOutput(rollout) }),
     };
   });
 
@@ -123,9 +129,11 @@ export const buildControlCommandHeadline = (
   if (reason.code === 'swept' || reason.code === 'sweep-failed') {
     const failedCount = rollouts.filter((entry) => entry.failed).length;
     if (failed) return inlineText`⛔ sweep${inCluster}: ${failedCount} of ${countText} could not be recovered`;
-    return first === undefined
-      ? inlineText`🟢 sweep${inCluster}: no rollout is open`
-      : inlineText`🟢 sweep${inCluster}: ${countText}, all safe`;
+    if (first === undefined) return inlineText`🟢 sweep${inCluster}: no rollout is open`;
+    const rollbacks = rollouts.filter(({ rollout, isTakenOver }) => isTakenOver && rollout?.phase === 'rolled-back');
+    return rollbacks.length === 0
+      ? inlineText`🟢 sweep${inCluster}: ${countText}, all safe`
+      : inlineText`🟠 sweep${inCluster}: rolled back ${rollbacks.length} of ${countText}`;
   }
   const name =
     rollouts.length === 1 && first !== undefined
@@ -171,6 +179,13 @@ export const buildRolloutOverviewSections = (
     .slice(0, MAX_TABLE_ROWS);
   const blocks = [renderMarkdownTable(columns, shownEntries)];
   if (rollouts.length > MAX_TABLE_ROWS) blocks.push(`and ${rollouts.length - MAX_TABLE_ROWS} more`);
+  for (const entry of shownEntries) {
+    const impact = entry.isTakenOver && entry.rollout !== null ? describeUserImpact(entry.rollout) : null;
+    if (impact !== null)
+      blocks.push(
+        inlineTextToMarkdown(inlineText`${boldText(inlineText`Impact`)} on ${formatDeploymentCell(entry)}: ${impact}`),
+      );
+  }
   if (reason.code === 'handed-over') blocks.push('The report of that run shows the outcome.');
   if (rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
   return [buildReportSection(null, blocks)];

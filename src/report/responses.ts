@@ -54,7 +54,7 @@ const formatStatusDistribution = (counts: RouteCounts): string => {
 const describeStatusCodes = ({ canary, stable }: CountsByVersion): InlineText | null =>
   formatStatusDistribution(canary) === ''
     ? null
-    : inlineText`${boldText(inlineText`Status codes`)}: canary ${formatStatusDistribution(canary)} · stable ${formatStatusDistribution(stable) || 'none'}`;
+    : inlineText`${boldText(inlineText`Status codes`)} over all steps: canary ${formatStatusDistribution(canary)} · stable ${formatStatusDistribution(stable) || 'none'}`;
 
 type RouteCounter = (counts: RouteCounts, route: string) => number;
 
@@ -220,7 +220,7 @@ const describeLatencyComparison = (
     latency !== undefined &&
     findReportableSlowdown(spec, latency) !== null;
   return [
-    inlineText`${boldText(inlineText`Latency`)}: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
+    inlineText`${boldText(inlineText`Latency`)} over all steps: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
     isFaster && phase === 'promoted'
       ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,

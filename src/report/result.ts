@@ -6,7 +6,7 @@ import { REASONS, type Reason } from '../model/reason.ts';
 import type { Rollout, StepRecord } from '../model/rollout.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import { assertNever } from '../util/units.ts';
-import { countCanaryRequestsAndFailures } from './harm.ts';
+import { buildHarmOutput, type ResultHarm } from './harm.ts';
 import { buildLoadResultOutput, type ResultLoad } from './load.ts';
 import { formatIsoTimestamp } from './numbers.ts';
 import { buildOpenRolloutsOutput, type ResultRollout } from './overview.ts';
@@ -37,15 +37,7 @@ export interface ResultJson {
     readonly finishedAt: string | null;
   } | null;
   readonly steps: readonly ResultStep[];
-  /** The canary's user requests and failures. The counts are null if no metric counts requests. */
-  readonly harm: {
-    readonly canaryRequests: number | null;
-    readonly canaryFailures: number | null;
-    /** True if some of the canary's requests were not counted. Unset if there is no sign of that. */
-    readonly isLowerBound?: true;
-    /** The estimated requests that the canary never responded to. Unset unless they caused the rollback. */
-    readonly canaryUnanswered?: number;
-  };
+  readonly harm: ResultHarm;
   /** The warning messages, without their rule ids. */
   readonly warnings: readonly string[];
   /** Every pre-flight finding, with its rule id and severity. */
@@ -216,17 +208,6 @@ const buildStepResult = (rollout: Rollout, step: StepRecord): ResultStep => ({
   ),
 });
 
-const buildCanaryFailureCountsOutput = (rollout: Rollout | null): ResultJson['harm'] => {
-  if (rollout === null) return { canaryRequests: 0, canaryFailures: 0 };
-  const harm = countCanaryRequestsAndFailures(rollout);
-  return {
-    canaryRequests: harm?.requests ?? null,
-    canaryFailures: harm?.failures ?? null,
-    ...(harm?.isLowerBound && { isLowerBound: true }),
-    ...(harm?.unanswered != null && { canaryUnanswered: harm.unanswered }),
-  };
-};
-
 const listOutcomeFindings = (outcome: RunOutcome): readonly ResultFinding[] => {
   if (outcome.kind === 'finished')
     return (outcome.rollout.findings ?? []).map((finding) => ({ severity: 'warning', ...finding }));
@@ -273,7 +254,7 @@ export const buildResultOutput = (
     reason: text,
     rollout: buildRolloutResult(outcome, cluster),
     steps: rollout?.steps.map((step) => buildStepResult(rollout, step)) ?? [],
-    harm: buildCanaryFailureCountsOutput(rollout),
+    harm: buildHarmOutput(rollout),
     warnings: listOutcomeWarnings(outcome),
     findings: [...earlyFindings, ...listOutcomeFindings(outcome)].map(({ rule, severity, where, message }) => ({
       rule,

@@ -264,7 +264,7 @@ const describeMetricComparisons = (rollout: Rollout): readonly InlineText[] => {
         inlineText`${boldText(inlineText`${name}`)} was not analysed: ${messageToInlineText(lastResult.explanation)}.`,
       ];
     if (getMetricKind(name) !== 'counted') return [];
-    return [inlineText`${boldText(inlineText`${name}`)}: ${formatFailureRates(total)}.`];
+    return [inlineText`${boldText(inlineText`${name}`)}: ${formatFailureRates(total)} in the whole rollout.`];
   });
 };
 

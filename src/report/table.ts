@@ -1,4 +1,3 @@
-import type { MetricSpec } from '../model/metric-spec.ts';
 import type { PlannedStep } from '../model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
@@ -65,7 +64,7 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
   if (hasFailedAtFullLoad(rollout))
     notes.push(inlineText`❌ ${boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`)}: failed at full load.`);
   if (rollout.plan.steps.length > rows.length) notes.push(describeRemainingSteps(rollout));
-  if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable.`);
+  if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable within the step.`);
   if (notes.length > 0) blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
   return blocks.join('\n\n');
 };
@@ -138,7 +137,7 @@ const buildStartedStepCells = (
     ...metrics.map((spec) => formatMetricValuesCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
     isStepUnanalysed(rollout, record)
       ? inlineText`${describeUnanalysedStep(record)}${formatApproverSuffix(rollout, record, plannedStep)}`
-      : formatStepVerdictCell(record, wait, formatApproverSuffix(rollout, record, plannedStep), rollout.plan.metrics),
+      : formatStepVerdictCell(record, wait, formatApproverSuffix(rollout, record, plannedStep), rollout),
   ];
 };
 
@@ -219,7 +218,7 @@ const formatStepVerdictCell = (
   record: StepRecord,
   wait: Wait['kind'] | null,
   approverSuffix: InlineText,
-  specs: readonly MetricSpec[],
+  rollout: Rollout,
 ): InlineText => {
   const listMetricsWithVerdict = (kind: StepMetric['verdict']): InlineText | null => {
     const names = record.metrics.filter(({ verdict }) => verdict === kind).map(({ name }) => inlineCode(name));
@@ -230,7 +229,7 @@ const formatStepVerdictCell = (
     case 'failed':
       return failedMetrics === null
         ? inlineText`failed`
-        : inlineText`${failedMetrics} ${getStepFailureLabel(specs, record)}`;
+        : inlineText`${failedMetrics} ${getStepFailureLabel(rollout, record)}`;
     case 'aborted':
       return inlineText`stopped`;
     case 'skipped':
@@ -247,10 +246,13 @@ const formatStepVerdictCell = (
 };
 
 /** A step that failed only on latency is labelled "too slow", because its requests did succeed. */
-const getStepFailureLabel = (specs: readonly MetricSpec[], { metrics }: StepRecord): string =>
-  metrics.filter(({ verdict }) => verdict === 'failed').every(({ name }) => isLatencyMetric(specs, name))
-    ? 'too slow'
-    : 'failed';
+const getStepFailureLabel = ({ plan, reason }: Rollout, { metrics }: StepRecord): string => {
+  const failedMetrics = metrics.filter(({ verdict }) => verdict === 'failed');
+  if (failedMetrics.every(({ name }) => isLatencyMetric(plan.metrics, name))) return 'too slow';
+  // The metric's column shows only its error rate, which can be 0% when another of a preset's checks fails.
+  if (reason?.cause === 'client-errors') return 'failed on 3xx or 4xx responses';
+  return reason?.cause === 'unanswered' ? 'failed on requests without a response' : 'failed';
+};
 
 const describeRunningStep = (record: StepRecord): InlineText => {
   if (record.verifiedAt === null) return inlineText`waiting for the router`;

@@ -16,9 +16,14 @@ export const formatRatio = (ratio: number): string => {
   return `${Number(percent.toFixed(percent < 10 ? 1 : 0))}%`;
 };
 
-/** Formats a rate as a percentage followed by its counts, such as `2.7% (4/150)`. */
-export const formatRate = (part: number, whole: number): string =>
-  `${formatRatio(whole > 0 && part >= 0.5 ? Math.min(1, part / whole) : 0)} (${formatCount(part)}/${formatCount(whole)})`;
+/**
+ * Formats a rate as a percentage followed by its counts, such as `2.7% (4/150)`. Failures are queried apart from
+ * requests and can be a scrape ahead, so the part is capped at the whole.
+ */
+export const formatRate = (part: number, whole: number): string => {
+  const [shownPart, shownWhole] = [Math.round(Math.min(part, whole)), Math.round(whole)];
+  return `${formatRatio(shownWhole > 0 ? shownPart / shownWhole : 0)} (${formatCount(shownPart)}/${formatCount(shownWhole)})`;
+};
 
 /** Formats a measured value with its unit. Durations below one second are shown in milliseconds. */
 export const formatNumber = (value: number, unit: string): string => {

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { ActionBundleOptions } from '../sandbox/runner/index.ts';
-import type { ReleaseRun, Shop, StepInputs } from './shop.ts';
+import type { ReleaseRun, ResultOutput, Shop, StepInputs } from './shop.ts';
 
 export const CHECKOUT_LOCK_NAME = 'canary-rollout-checkout';
 
@@ -15,6 +15,7 @@ export interface ResultRolloutEntry {
   readonly lock: string;
   readonly note: string | null;
   readonly failed: boolean;
+  readonly harm?: ResultOutput['harm'];
 }
 
 /** A handle on a run of the action that is still in progress. */

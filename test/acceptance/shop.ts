@@ -26,6 +26,8 @@ interface MetricResult {
   readonly verdict: string;
   readonly canary: number | null;
   readonly stable: number | null;
+  readonly requests: Readonly<Record<'canary' | 'stable', number>> | null;
+  readonly failures: Readonly<Record<'canary' | 'stable', number>> | null;
   readonly explanation: string;
 }
 
@@ -46,7 +48,11 @@ export interface ResultOutput {
     readonly observedShare: number | null;
     readonly metrics: readonly MetricResult[];
   }[];
-  readonly harm: { readonly canaryRequests: number | null; readonly canaryFailures: number | null };
+  readonly harm: {
+    readonly canaryRequests: number | null;
+    readonly canaryFailures: number | null;
+    readonly isLowerBound?: true;
+  };
   readonly warnings: readonly string[];
   readonly findings: readonly Readonly<Record<'rule' | 'severity' | 'where' | 'message', string>>[];
 }

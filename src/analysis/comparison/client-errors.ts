@@ -10,8 +10,10 @@ import {
   sumMatchingRouteCounts,
 } from '../../model/readings.ts';
 import type { Symptom } from '../../model/recheck.ts';
+import type { MetricState } from '../../model/rollout.ts';
 import { isClientError, toStatusGroup } from '../../promql/statuses.ts';
 import { CLIENT_ERRORS_KEY, countAllRequests, countSymptom, countUnsuccessfulResponses } from '../recheck/symptom.ts';
+import { selectCountedResponses } from './counted-requests.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
 import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
@@ -84,7 +86,7 @@ const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string =
 
 /** Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. */
 export const findClientErrorEvidence = (
-  steps: readonly StepResponses[],
+  { responses: steps = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
   { phi, byRoute }: { readonly phi: number; readonly byRoute: boolean },
 ): SignalEvidence | null => {
   const canary = addRouteCounts(steps.map((step) => step.canary));
@@ -102,11 +104,15 @@ export const findClientErrorEvidence = (
   if (finding === undefined) return null;
   const { symptom } = finding;
   const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
+  const shown = selectCountedResponses(counts, (each) => ({
+    requests: countAllRequests(each),
+    failures: countSymptom(each, symptom),
+  }));
   return {
     cause: 'client-errors',
     odds: comparisons.reduce((sum, { odds }) => sum + odds, 0) / symptoms.length,
     failures: finding.canary.failures,
-    text: `the canary returns ${findMostFrequentStatus(canary, symptom)}${where} where stable succeeds. Share of all requests: ${formatFailureRates(finding)}`,
+    text: `the canary returns ${findMostFrequentStatus(canary, symptom)}${where} where stable succeeds. Share of all requests: ${formatFailureRates(shown)}`,
     symptom,
   };
 };

@@ -52,7 +52,7 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
  * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
  * compared with that version's next requests.
  */
-export const withoutRecentScrapes = ({ recent, ...metric }: MetricState): MetricState => {
+export const withoutRecentScrapes = ({ recent, shareMeasurement: _unsaved, ...metric }: MetricState): MetricState => {
   const { uncovered = [] } = recent ?? {};
   const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
     addPendingCounts(stream, metric.subject, sumScrapedRequestsAndFailures(uncovered, index));
@@ -117,7 +117,7 @@ const toUnalignedScrapeCounts = (
   reference: readonly ScrapeReading[],
 ): readonly ReadingPair[] => {
   const noCounts = { requests: 0, failures: [], counts: {} };
-  const noReference = { reference: null, referenceRequests: 0 };
+  const noReference = { reference: null, cautiousReference: null, referenceRequests: 0 };
   const step = open.at(-1)?.step ?? 0;
   return [
     ...reference.map(
@@ -128,6 +128,7 @@ const toUnalignedScrapeCounts = (
         to: reading.to,
         subject: noCounts,
         reference: reading,
+        cautiousReference: reading,
       }),
     ),
     ...open.map(
@@ -177,12 +178,12 @@ const addScrapePairsToEvidence = (
           ? current
           : addPendingCounts(current, subject, sumScrapedRequestsAndFailures([pair.subject], index));
       const withBothCounts =
-        pair.reference === null
+        pair.cautiousReference === null
           ? withSubjectCounts
           : addPendingCounts(
               withSubjectCounts,
               getOtherVersion(subject),
-              sumScrapedRequestsAndFailures([pair.reference], index),
+              sumScrapedRequestsAndFailures([pair.cautiousReference], index),
             );
       return isAnalysed
         ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step, sumRecentReferenceCounts(index))

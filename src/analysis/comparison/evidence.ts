@@ -67,7 +67,7 @@ export const computeFailureRatio = ({ requests, failures }: RequestCounts): numb
   requests > 0 ? Math.min(1, failures / requests) : 0;
 
 /** Replaces impossible counts with 0, and caps the failures at the number of requests. */
-const sanitiseCounts = ({ requests, failures }: RequestCounts): RequestCounts => {
+export const sanitiseCounts = ({ requests, failures }: RequestCounts): RequestCounts => {
   const validRequests = clampToValidCount(requests);
   return { requests: validRequests, failures: Math.min(clampToValidCount(failures), validRequests) };
 };

@@ -27,14 +27,14 @@ export const getCurrentDispersion = ({ plan }: Rollout, { name, streams: [stream
 
 const listSignalEvidence = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): readonly SignalEvidence[] => {
   if (spec.kind !== 'counted' || metric.subject !== 'canary') return [];
-  const { responses = [], total } = metric;
+  const { total } = metric;
   const phi = getCurrentDispersion(rollout, metric);
   const byRoute = isPresetCheckEnabled(spec.signals, 'per-route');
   const isBelowFloor = spec.floor !== null && total.canary.failures <= spec.floor * total.canary.requests;
   const evidence: (SignalEvidence | null)[] = [];
-  if (byRoute && !isBelowFloor) evidence.push(findRouteErrorEvidence(responses, phi));
+  if (byRoute && !isBelowFloor) evidence.push(findRouteErrorEvidence(metric, phi));
   if (isPresetCheckEnabled(spec.signals, 'client-errors'))
-    evidence.push(findClientErrorEvidence(responses, { phi, byRoute }));
+    evidence.push(findClientErrorEvidence(metric, { phi, byRoute }));
   if (isPresetCheckEnabled(spec.signals, 'unanswered')) evidence.push(findUnansweredEvidence(rollout, metric));
   return evidence.filter((signal) => signal !== null);
 };

@@ -14,10 +14,10 @@ import { countAllRequests, countUnsuccessfulResponses } from '../recheck/symptom
 import { usesStableBaseline } from './baseline.ts';
 import { checkResponsesAtFullLoad } from './full-load-responses.ts';
 import { getCurrentDispersion } from './metric-input.ts';
-import { findWorstRoute } from './route-errors.ts';
+import { findWorstRoute, formatRouteErrorRates } from './route-errors.ts';
 import { findCanaryIdlePeriod, findUnansweredEvidence } from './unanswered.ts';
 import type { EvidenceSpec } from './verdict.ts';
-import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
+import { formatFailureRates } from './verdict-text.ts';
 
 interface SignalInput {
   readonly rollout: Rollout;
@@ -167,7 +167,7 @@ const appendWorstRouteToVerdict = (input: SignalInput, verdict: MetricVerdict): 
   return isWorst && worst.canary.failures > 1
     ? {
         ...verdict,
-        explanation: `${verdict.explanation}. Error rate on ${quoteRouteLabel(worst.route)}: ${formatFailureRates(worst)}`,
+        explanation: `${verdict.explanation}. Error rate ${formatRouteErrorRates(metric.counts, worst.route)}`,
       }
     : verdict;
 };

@@ -16,7 +16,7 @@ export const addStepResponses = (
   pairs: readonly ReadingPair[],
 ): readonly StepResponses[] => {
   let steps = before;
-  for (const { step, subject, reference, referenceRequests } of pairs) {
+  for (const { step, subject, cautiousReference: reference, referenceRequests } of pairs) {
     const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
     if (reference === null || weight === 1) continue;
     const existing = steps.find((entry) => entry.step === step);

@@ -8,6 +8,8 @@ import {
   REQUESTS_KEY,
   type RouteCounts,
 } from '../../model/readings.ts';
+import type { MetricState } from '../../model/rollout.ts';
+import { selectCountedResponses } from './counted-requests.ts';
 import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
@@ -39,6 +41,15 @@ const scoreBrokenRoute = (canary: RequestCounts, stable: RequestCounts): number 
   );
 };
 
+const countRouteRequests = (counts: RouteCounts, route: string): RequestCounts => ({
+  requests: getRouteCount(counts, REQUESTS_KEY, route),
+  failures: getRouteCount(counts, FAILED_KEY, route),
+});
+
+/** Formats a route's error rates, such as "on `/cart`: canary 90% (9/10), stable 0% (0/190)". */
+export const formatRouteErrorRates = (counts: MetricState['counts'], route: string): string =>
+  `on ${quoteRouteLabel(route)}: ${formatFailureRates(selectCountedResponses(counts, (each) => countRouteRequests(each, route)))}`;
+
 export interface RouteComparison extends ResponseComparison {
   readonly route: string;
 }
@@ -50,10 +61,7 @@ export interface RouteComparison extends ResponseComparison {
 export const findWorstRoute = (steps: readonly StepResponses[], phi: number): RouteComparison | null => {
   const routes = listHttpRoutesInRequestCounts(addRouteCounts(steps.map(({ canary }) => canary)));
   const comparisons = routes.map((route) => {
-    const selectCounts = (counts: RouteCounts) => ({
-      requests: getRouteCount(counts, REQUESTS_KEY, route),
-      failures: getRouteCount(counts, FAILED_KEY, route),
-    });
+    const selectCounts = (counts: RouteCounts): RequestCounts => countRouteRequests(counts, route);
     const comparison = compareResponseCounts(steps, selectCounts, { phi, tolerance: ROUTE_TOLERANCE });
     const brokenLogOdds = steps.reduce(
       (sum, { canary, stable }) => sum + scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / phi,
@@ -66,14 +74,17 @@ export const findWorstRoute = (steps: readonly StepResponses[], phi: number): Ro
   return worst === undefined || routes.length < 2 ? null : { ...worst, odds: worst.odds / routes.length };
 };
 
-export const findRouteErrorEvidence = (steps: readonly StepResponses[], phi: number): SignalEvidence | null => {
-  const worst = findWorstRoute(steps, phi);
+export const findRouteErrorEvidence = (
+  { responses = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
+  phi: number,
+): SignalEvidence | null => {
+  const worst = findWorstRoute(responses, phi);
   if (worst === null) return null;
   return {
     cause: 'per-route',
     odds: worst.odds,
     failures: worst.canary.failures,
-    text: `error rate on ${quoteRouteLabel(worst.route)}: ${formatFailureRates(worst)}`,
+    text: `error rate ${formatRouteErrorRates(counts, worst.route)}`,
     symptom: { signal: 'errors', countName: FAILED_KEY, route: worst.route },
   };
 };

@@ -1,4 +1,4 @@
-import type { Evidence, EvidenceStart } from '../../model/metric.ts';
+import type { CountsByVersion, Evidence, EvidenceStart } from '../../model/metric.ts';
 import type { MetricSpec } from '../../model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../model/plan.ts';
 import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../model/rollout.ts';
@@ -7,11 +7,15 @@ import type { VersionRole } from '../../util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';
 import { estimateReferenceDispersion } from '../service/overdispersion.ts';
+import { countRequestsSinceStep } from './counted-requests.ts';
 import {
   computeEvidenceScore,
+  computeFailureRatio,
   computeZeroFailureUpperBound,
   findRiskRatioUpperBound,
   findStepWithStrongestEvidence,
+  NO_EVIDENCE,
+  updateEvidence,
 } from './evidence.ts';
 import type { AnalysisContext, ScoredMetric } from './scored-metric.ts';
 import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency, RELEVANT_SLOWDOWN } from './slowdown.ts';
@@ -33,23 +37,58 @@ const formatFailureRate = ({ requests, failures }: RequestCounts): string =>
   requests === 0 ? 'without requests' : formatRate(failures, requests);
 
 /** Formats both versions' failure rates, such as `canary 2.7% (4/150), stable 0% (0/3,238)`. */
-export const formatFailureRates = ({ canary, stable }: Readonly<Record<VersionRole, RequestCounts>>): string =>
+export const formatFailureRates = ({ canary, stable }: CountsByVersion): string =>
   `canary ${formatFailureRate(canary)}, stable ${formatFailureRate(stable)}`;
 
+/** Both versions' counted requests, with a phrase for the part of the rollout that they cover. */
+interface ShownCounts {
+  readonly counts: CountsByVersion;
+  readonly period: string;
+}
+
+/** Selects a test's requests from the step at which `start` began, or else all that belong to its evidence. */
+const selectShownCounts = (
+  stream: EvidenceStream,
+  start: EvidenceStart | null,
+  context: AnalysisContext,
+): ShownCounts => {
+  const { subject, step = 0, fullLoadStep, judgement } = context;
+  const warmUpNote =
+    judgement.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(judgement.ignoreFirstMs)}` : '';
+  const [firstStart] = stream.evidence.starts;
+  const firstStep = Math.min(firstStart?.step ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
+  const sinceStep = start === null || start === firstStart ? firstStep : start.step;
+  const counts = countRequestsSinceStep(stream, sinceStep);
+  if (counts === null) return { counts: stream.total, period: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
+
+  let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
+  if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
+  if (subject === 'stable') period = '';
+  if (sinceStep > firstStep && (subject === 'stable' || sinceStep === fullLoadStep))
+    period = ` since ${formatVersionName(subject)} took all traffic`;
+  const other = getOtherVersion(subject);
+  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, period: `${period}${warmUpNote}` };
+  const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? stream.total;
+  return {
+    counts: { ...counts, [other]: earlierCounts[other] },
+    period: `${period}${warmUpNote} (${other} measured earlier)`,
+  };
+};
+
 /**
- * Formats both versions' rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375)`. For a latency, the bound is
- * added, such as `slower than 250 ms`.
+ * Formats both versions' rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375) since step 1`. For a latency, the
+ * bound is added, such as `slower than 250 ms`.
  */
 const formatRateComparison = (
   { spec }: ScoredMetric,
-  { bound }: EvidenceStream,
-  counts: EvidenceStart | Evidence,
-  { subject }: AnalysisContext,
+  stream: EvidenceStream,
+  start: EvidenceStart | null,
+  context: AnalysisContext,
 ): string => {
-  const [canary, stable] =
-    subject === 'canary' ? [counts.subject, counts.reference] : [counts.reference, counts.subject];
+  const { counts, period } = selectShownCounts(stream, start, context);
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
-  return `${formatFailureRates({ canary, stable })}${bound === null ? '' : ` slower than ${formatNumber(bound, unit)}`}`;
+  const boundText = stream.bound === null ? '' : ` slower than ${formatNumber(stream.bound, unit)}`;
+  return `${formatFailureRates(counts)}${boundText}${period}`;
 };
 
 /**
@@ -65,20 +104,7 @@ const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext)
     context.steps,
     isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference',
   );
-  return formatRatesSinceStep(metric, start, context);
-};
-
-const formatRatesSinceStep = (metric: ScoredMetric, start: EvidenceStart | null, context: AnalysisContext): string => {
-  const { strongestStream } = metric;
-  if (start === null || start === strongestStream.evidence.starts[0])
-    return formatRateComparison(metric, strongestStream, strongestStream.evidence, context);
-  const hasAllTraffic = context.subject === 'stable' || start.step === context.fullLoadStep;
-  const since = hasAllTraffic
-    ? `since ${formatVersionName(context.subject)} took all traffic`
-    : `since step ${start.step + 1}`;
-  const counts = start.reference.requests > 0 ? start : { ...start, reference: strongestStream.evidence.reference };
-  const earlierNote = counts === start ? '' : ` (${getOtherVersion(context.subject)} measured earlier)`;
-  return `${formatRateComparison(metric, strongestStream, counts, context)} ${since}${earlierNote}`;
+  return formatRateComparison(metric, strongestStream, start, context);
 };
 
 const describeVersionUnderTest = ({ subject }: AnalysisContext): string =>
@@ -191,7 +217,7 @@ export const buildObviousFailureVerdict = (
 ): MetricVerdict => ({
   kind: 'failed',
   odds: metric.odds,
-  explanation: `${formatRatesSinceStep(metric, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
+  explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
   ...pickDoubt(metric.assessment),
 });
 
@@ -249,8 +275,10 @@ const describeCeilingBreach = (
   sharedStream: EvidenceStream,
   context: AnalysisContext,
 ): string => {
-  const start = findStepWithStrongestEvidence(sharedStream.evidence, context.steps, 'ceiling') ?? sharedStream.evidence;
-  const { requests, failures } = start.reference;
+  const start = findStepWithStrongestEvidence(sharedStream.evidence, context.steps, 'ceiling');
+  const { requests, failures } = selectShownCounts(sharedStream, start, context).counts[
+    getOtherVersion(context.subject)
+  ];
   const conclusion =
     failures > (metric.spec.ceiling ?? 1) * requests
       ? `Both exceed the ceiling of ${formatCeiling(metric)}, so ${describeVersionUnderTest(context)} is not the likely cause`
@@ -274,7 +302,7 @@ export const buildPassOrPendingVerdict = (
   const ratesText =
     isSuspect || isMeanOnly
       ? describeRegressionRates(metric, context)
-      : formatRateComparison(metric, metric.mostInformativeStream, metric.mostInformativeStream.evidence, context);
+      : formatRateComparison(metric, metric.mostInformativeStream, null, context);
   const missingEvidence = context.isLast ? describeMissingRequiredEvidence(metric, context) : null;
   if (missingEvidence !== null) return { kind: 'pending', odds: null, explanation: `${ratesText}. ${missingEvidence}` };
   if (metric.sharedCeilingStream !== null && !isSuspect)
@@ -350,19 +378,24 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
     computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
   if (isBelowFloor)
     return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
-  if (evidence.subject.failures === 0) {
+  const { counts } = selectShownCounts(mostInformativeStream, null, context);
+  const shown = { subject: counts[subject], reference: counts[getOtherVersion(subject)] };
+  if (shown.subject.failures === 0) {
     const maxRate = computeZeroFailureUpperBound(
       evidence,
       withLearnedDispersion(calibration, mostInformativeStream).phi,
     );
-    if (!isInformativeUpperBound(maxRate, evidence)) return NO_USEFUL_BOUND_TEXT;
+    if (!isInformativeUpperBound(maxRate, shown.reference)) return NO_USEFUL_BOUND_TEXT;
     return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(maxRate)} (95% confidence)`;
   }
-  if (isClearlyBetterThanOtherVersion(evidence))
+  if (isClearlyBetterThanOtherVersion(shown))
     return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
-  const bound = findRiskRatioUpperBound(evidence);
-  if (bound === null || bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
-  return isInformativeUpperBound(bound * computeReferenceRate(evidence), evidence)
+  // The evidence may overstate the other version's failures, so the bound must also hold for the counted requests.
+  const { phi } = withLearnedDispersion(calibration, mostInformativeStream);
+  const countedEvidence = updateEvidence(NO_EVIDENCE, { ...shown, step: 0, frozen: null }, { ...settings, phi });
+  const bound = Math.max(...[evidence, countedEvidence].map((each) => findRiskRatioUpperBound(each) ?? Infinity));
+  if (bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
+  return isInformativeUpperBound(bound * computeFailureRatio(shown.reference), shown.reference)
     ? formatConfidenceBound(bound, subject)
     : NO_USEFUL_BOUND_TEXT;
 };
@@ -371,17 +404,15 @@ const NO_USEFUL_BOUND_TEXT = 'Too few requests to rule out a regression';
 /** A higher bound, such as "less than 50x stable's rate", reads like a finding and rules out almost nothing. */
 const MAX_REPORTED_RISK_RATIO = 10;
 
-const computeReferenceRate = ({ reference }: Evidence): number => reference.failures / Math.max(1, reference.requests);
-
 /** True if an upper bound on the failure rate is closer to the other version's rate than to a total failure. */
-const isInformativeUpperBound = (maxRate: number, evidence: Evidence): boolean =>
-  maxRate < (computeReferenceRate(evidence) + 1) / 2;
+const isInformativeUpperBound = (maxRate: number, reference: RequestCounts): boolean =>
+  maxRate < (computeFailureRatio(reference) + 1) / 2;
 
 /**
  * True if the other version fails at least twice as often as the version under test, with enough failures to rule out
  * chance.
  */
-const isClearlyBetterThanOtherVersion = ({ subject, reference }: Evidence): boolean =>
+const isClearlyBetterThanOtherVersion = ({ subject, reference }: Pick<Evidence, 'subject' | 'reference'>): boolean =>
   reference.failures >= 20 &&
   subject.requests > 0 &&
   (2 * subject.failures) / subject.requests <= reference.failures / reference.requests &&
@@ -391,7 +422,7 @@ const formatVersionName = (version: 'stable' | 'canary'): string => (version ===
 
 interface RequestCountInput {
   readonly spec: Pick<MetricSpec, 'kind'>;
-  readonly state: Pick<MetricState, 'step'>;
+  readonly state: Pick<MetricState, 'step' | 'streams'>;
   readonly evidence: Evidence;
   readonly isQuiet?: boolean;
 }
@@ -446,7 +477,7 @@ const describeMissingRolloutRequests = (
   const failsAll =
     subject.failures >= TOTAL_FAILURE_RATIO * subject.requests && 2 * reference.failures < reference.requests;
   return spec.kind === 'counted' && failsAll
-    ? `canary ${formatFailureRate(subject)}, but stable had too few requests for a comparison`
+    ? `canary ${formatFailureRate(state.streams[0]?.total.canary ?? subject)}, but stable had too few requests for a comparison`
     : null;
 };
 

@@ -24,6 +24,11 @@ export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'>
   readonly subject: ReadingCounts;
   /** The counts of the version that serves as the reference. Null if it has no scrape for this time range. */
   readonly reference: ReadingCounts | null;
+  /**
+   * The same counts for the evidence score, with as many failures as may have fallen into this time range. A failure can
+   * then appear in two ranges, so these counts must never be shown.
+   */
+  readonly cautiousReference: ReadingCounts | null;
   /** The request count of the version that serves as the reference, extrapolated to all of its scrape targets. */
   readonly referenceRequests: number;
 }
@@ -52,6 +57,12 @@ interface AlignmentOptions {
   readonly scrapeMs: Ms;
 }
 
+interface ProrationOptions {
+  /** The part of the reference version's counts that goes to one scrape target of the version under test. */
+  readonly share: number;
+  readonly isCautious: boolean;
+}
+
 /** Scrapes that are at most this far apart count as simultaneous. */
 const SIMULTANEOUS_SCRAPE_MS: Ms = 500;
 /**
@@ -75,6 +86,9 @@ const sumScrapeIntervalCounts = (readings: readonly ReadingCounts[]): ReadingCou
   counts: addRouteCounts(readings.map(({ counts }) => counts)),
 });
 
+const sumCountsIfAny = (readings: readonly ReadingCounts[]): ReadingCounts | null =>
+  readings.length === 0 ? null : sumScrapeIntervalCounts(readings);
+
 /**
  * True if a scrape target's failure rate differs significantly from its previous scrape interval, by a two-sample test
  * of proportions. The target's first interval is compared with a period without failures.
@@ -95,22 +109,19 @@ const hasFailureRateChanged = (
 
 /**
  * Returns the share of one scrape interval's counts that falls into a time range. Requests and failures are assumed to
- * be spread evenly over the interval. If the failure rate has just changed, the timing of the failures is unknown, so
- * as many as possible are placed in the range.
+ * be spread evenly over the interval. If the failure rate has just changed, the timing of the failures is unknown, so a
+ * cautious estimate places as many as possible in the range.
  */
 const prorateScrapeIntervalCounts = (
   reading: ScrapeReading,
   previous: ScrapeReading | undefined,
   timeFraction: number,
-  share: number,
+  { share, isCautious }: ProrationOptions,
 ): ReadingCounts => {
   const prorateFailures = (count: number, previousCount: number | undefined, maxCount: number): number => {
-    const isUneven = hasFailureRateChanged(
-      count,
-      reading.requests,
-      previousCount ?? 0,
-      previous?.requests ?? reading.requests,
-    );
+    const isUneven =
+      isCautious &&
+      hasFailureRateChanged(count, reading.requests, previousCount ?? 0, previous?.requests ?? reading.requests);
     return (
       share *
       (isUneven ? Math.max(count * timeFraction, Math.min(count, maxCount * timeFraction)) : count * timeFraction)
@@ -148,7 +159,7 @@ const prorateScrapesToTimeRange = (
   readings: readonly ScrapeReading[],
   from: Ms,
   to: Ms,
-  share: number,
+  options: ProrationOptions,
 ): readonly ReadingCounts[] => {
   const parts: ReadingCounts[] = [];
   for (let index = findFirstScrapeIndexAfter(readings, from); index < readings.length; index += 1) {
@@ -156,7 +167,7 @@ const prorateScrapesToTimeRange = (
     if (reading === undefined || reading.from >= to) break;
     const overlap = Math.min(to, reading.to) - Math.max(from, reading.from);
     const timeFraction = reading.to > reading.from ? overlap / (reading.to - reading.from) : 1;
-    parts.push(prorateScrapeIntervalCounts(reading, readings[index - 1], timeFraction, share));
+    parts.push(prorateScrapeIntervalCounts(reading, readings[index - 1], timeFraction, options));
   }
   return parts;
 };
@@ -176,11 +187,11 @@ const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly R
     ([first, ...rest]) => {
       if (first === undefined) return [];
       const group = [first, ...rest];
-      const references = group.flatMap(({ reference }) => reference ?? []);
       return {
         ...first,
         subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
-        reference: references.length === 0 ? null : sumScrapeIntervalCounts(references),
+        reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
+        cautiousReference: sumCountsIfAny(group.flatMap(({ cautiousReference }) => cautiousReference ?? [])),
         referenceRequests: group.reduce((sum, pair) => sum + pair.referenceRequests, 0),
       };
     },
@@ -202,12 +213,12 @@ export const alignCanaryAndStableScrapes = (
     const coveringTargets = referenceTargets.filter(
       (readings) => getLastScrapeTime(readings) >= to - Math.min(SIMULTANEOUS_SCRAPE_MS, scrapeMs / 2),
     );
-    const sumReferenceSince = (start: Ms): ReadingCounts | null => {
+    const sumReferenceSince = (start: Ms, isCautious = false): ReadingCounts | null => {
       const parts = coveringTargets.flatMap((readings) => {
         const lagMs = Math.max(0, to - getLastScrapeTime(readings));
-        return prorateScrapesToTimeRange(readings, start - lagMs, to - lagMs, share);
+        return prorateScrapesToTimeRange(readings, start - lagMs, to - lagMs, { share, isCautious });
       });
-      return parts.length === 0 ? null : sumScrapeIntervalCounts(parts);
+      return sumCountsIfAny(parts);
     };
     const sameRangeCounts = sumReferenceSince(from);
     // The first scrape of the version under test is compared with one extra, earlier scrape interval of the other
@@ -215,12 +226,21 @@ export const alignCanaryAndStableScrapes = (
     const hasLeadIn =
       from <= (subject[0]?.from ?? 0) && sameRangeCounts?.failures.every((count) => count === 0) === true;
     const referenceCounts = hasLeadIn ? sumReferenceSince(from - scrapeMs) : sameRangeCounts;
+    const cautiousReference = sumReferenceSince(hasLeadIn ? from - scrapeMs : from, true);
     const isSettled =
       coveringTargets.length >= Math.max(1, targets) ||
       getLastScrapeTime(reference) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
     const referenceRequests =
       (sameRangeCounts?.requests ?? 0) * Math.max(1, targets / Math.max(1, coveringTargets.length));
-    const pair = { step, warmth, to, subject: reading, reference: referenceCounts, referenceRequests };
+    const pair = {
+      step,
+      warmth,
+      to,
+      subject: reading,
+      reference: referenceCounts,
+      cautiousReference,
+      referenceRequests,
+    };
     return { reading, pair, isSettled };
   });
   const unsettled = pairings.filter(({ isSettled }) => !isSettled);

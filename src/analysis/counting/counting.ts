@@ -5,6 +5,7 @@ import type { Signals } from '../../model/signals.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { addRequestCounts } from '../comparison/evidence.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
+import { withoutRequestsCountedAhead, withZeroStartOfSeriesCountedAhead } from './counted-ahead.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
 import {
   type CounterDecrease,
@@ -30,7 +31,7 @@ import {
 import type { StableUpdateWindow } from './stable-update.ts';
 
 /** One version's counts from a single poll. */
-export interface PollCounts {
+export interface PollCounts extends Pick<MetricState, 'countedAhead'> {
   readonly cursors: Cursors;
   readonly doubts: readonly SuspectedCounterReset[];
   readonly lives: MetricState['lives'];
@@ -66,8 +67,8 @@ export interface CountingOptions {
    */
   readonly since: Ms;
   /**
-   * The time from which requests count towards the current step, for a metrics provider that reports in time buckets.
-   * `since` then only excludes the data that does not belong to this rollout.
+   * The time from which requests count towards the current step, if that is later than `since`. This applies to
+   * a metrics provider that reports in time buckets, and after a period without a job.
    */
   readonly stepSince?: Ms;
   readonly scrapeMs: Ms;
@@ -103,10 +104,11 @@ export interface CountingOptions {
  */
 export const countVersionRequests = (
   metric: MetricState,
-  sample: CounterSample,
+  providerSample: CounterSample,
   options: CountingOptions,
 ): PollCounts => {
   const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
+  const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, since);
   const groups = groupSeriesByCounterType(sample);
   const decreases = classifyCounterDecreases(metric, groups, options);
   const extracted = extractIncrementsOfAllSeries(
@@ -115,11 +117,15 @@ export const countVersionRequests = (
     { ...options, podScope: `pod|${arm}`, falls: decreases },
     arm,
   );
+  const { increments, ...progress } = withoutRequestsCountedAhead(metric, sample, {
+    increments: extracted.sides.map((side) => side.increments),
+    cursors: extracted.cursors,
+  });
   const routes = metric.routes ?? signals?.routes ?? [];
-  const converted = mergeIncrementsByScrape(sample, extracted.sides, { bounds, signals, routes });
+  const converted = mergeIncrementsByScrape(sample, increments, { bounds, signals, routes });
   const { generated, kind } = sample;
   const load = { arm, signals, generated: generated ?? [], series: groups[0]?.series ?? [] };
-  const userTraffic = withoutGeneratedLoad(converted.readings, extracted.cursors, {
+  const userTraffic = withoutGeneratedLoad(converted.readings, progress.cursors, {
     ...load,
     isHistogram: kind === 'buckets',
   });
@@ -131,6 +137,7 @@ export const countVersionRequests = (
   const [started = 0, failed = 0] = extracted.sides.map((group) => group.started);
   const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
   return {
+    ...progress,
     cursors,
     doubts: trackUnexplainedCounterDrops(metric, decreases, options),
     lives: recordContainerInstanceAfterReset(metric, decreases, options),

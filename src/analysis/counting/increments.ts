@@ -337,7 +337,7 @@ const inferCounterStartOfNewPod = ([at]: Point, { bornAfter, scrapeMs }: Increme
   bornAfter === undefined || at <= bornAfter ? null : [Math.max(bornAfter, at - scrapeMs), 0];
 
 /** Impossible counter values are skipped, because they would produce sums that JSON cannot represent. */
-const isValidCounterValue = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;
+export const isValidCounterValue = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 
 export const sumIncrements = (increments: readonly Pick<Increment, 'amount'>[]): number =>
   increments.reduce((total, { amount }) => total + amount, 0);

@@ -17,10 +17,10 @@ export const listRequestSeries = (sample: Sample | null | undefined): readonly S
   return sample?.kind === 'buckets' ? sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) : [];
 };
 
-export const mapSampleSeries = (
-  sample: Sample,
+export const mapSampleSeries = <AnySample extends Sample>(
+  sample: AnySample,
   change: <AnySeries extends Series>(series: AnySeries) => AnySeries,
-): Sample => {
+): AnySample => {
   if (sample.kind === 'counters')
     return { ...sample, requests: sample.requests.map(change), failures: sample.failures.map(change) };
   if (sample.kind !== 'buckets') return sample;

@@ -72,7 +72,14 @@ const subtractRequestsFromScrapeCounts = (
     [remaining, removedFailures] = [remaining - amount, removedFailures + failures];
   }
   const requests = reading.requests - (maxRequests - remaining);
-  return { ...reading, requests, failures: reading.failures.map((count) => count - removedFailures), counts };
+  // A histogram does not show how long the probes took. They count as its fastest requests, which may be slow too.
+  for (const [key, count] of Object.entries(counts)) {
+    if (key.startsWith('>'))
+      counts[key] = Math.min(count, counts[toRouteCountKey(REQUESTS_KEY, parseRouteCountKey(key)[1])] ?? 0);
+  }
+  const isHistogram = Object.keys(counts).some((key) => key.startsWith('>'));
+  const failures = reading.failures.map((count) => (isHistogram ? Math.min(count, requests) : count - removedFailures));
+  return { ...reading, requests, failures, counts };
 };
 
 /**

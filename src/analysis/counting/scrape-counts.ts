@@ -11,7 +11,7 @@ import {
 import { parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../model/signals.ts';
 import { isHttpStatusOrZero, toGrpcCodeName } from '../../promql/statuses.ts';
-import type { ExtractedIncrements, Increment } from './increments.ts';
+import type { Increment } from './increments.ts';
 import { isProbeRoute, MAX_NAMED_ROUTES, OTHER_ROUTES, readRouteFromLabels } from './routes.ts';
 
 export type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
@@ -138,10 +138,10 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
  */
 export const mergeIncrementsByScrape = (
   sample: CounterSample,
-  extracted: readonly ExtractedIncrements[],
+  extracted: readonly (readonly Increment[])[],
   options: ReadingOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly routes: readonly string[] } => {
-  const [requests = [], failuresOrBuckets = [], sums = []] = extracted.map(({ increments }) => increments);
+  const [requests = [], failuresOrBuckets = [], sums = []] = extracted;
   const [drafts, labelsById, namedRoutes] = [
     new Map<string, DraftReading>(),
     new Map<string, RouteAndStatus>(),

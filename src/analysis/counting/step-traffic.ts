@@ -16,18 +16,23 @@ const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, due: 0, answered: 0 };
  */
 const MAX_STRAY_REQUEST_SHARE = 0.03;
 
-/**
- * Returns the share of a version's ready pods for which the metric has counts. Returns 1 if its series do not name
- * those pods, because the share is then unknown.
- */
-export const computeScrapedPodShare = (
-  { plan: { target }, observation }: Rollout,
+/** Counts a version's pods that the metric's series name. A router's series name none of them. */
+export const countScrapedAppPods = (
+  { plan: { target } }: Rollout,
   { cursors }: MetricState,
   version: VersionRole,
 ): number => {
   const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  const scrapedPods = Object.keys(cursors).filter((key) => key.startsWith(keyPrefix)).length;
-  return scrapedPods === 0 ? 1 : Math.min(1, scrapedPods / (observation?.[version]?.ready ?? 0));
+  return Object.keys(cursors).filter((key) => key.startsWith(keyPrefix)).length;
+};
+
+/**
+ * Returns the share of a version's ready pods for which the metric has counts. Returns 1 if its series do not name
+ * those pods, because the share is then unknown.
+ */
+export const computeScrapedPodShare = (rollout: Rollout, metric: MetricState, version: VersionRole): number => {
+  const scrapedPods = countScrapedAppPods(rollout, metric, version);
+  return scrapedPods === 0 ? 1 : Math.min(1, scrapedPods / (rollout.observation?.[version]?.ready ?? 0));
 };
 
 interface WeightPeriod {

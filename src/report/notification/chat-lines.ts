@@ -5,7 +5,7 @@ import { getNextStepAfterRollback, getNextStepForReason } from '../../findings/a
 import type { FirstRelease } from '../../model/outcome.ts';
 import type { RunInfo } from '../../model/plan.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { formatRate } from '../../util/format.ts';
+import { formatRate, formatWeight } from '../../util/format.ts';
 import { describeWaysToSendCommand } from '../commands.ts';
 import { describeHaltedState } from '../halted.ts';
 import { describeUserImpact } from '../harm.ts';
@@ -29,25 +29,24 @@ const withoutNullLines = (lines: readonly (InlineText | null)[]): readonly Inlin
 const joinSentences = (parts: readonly (InlineText | null)[]): InlineText | null =>
   withoutNullLines(parts).length === 0 ? null : joinInlineText(withoutNullLines(parts), ' ');
 
-/**
- * Summarises the canary's and stable's metrics for a chat message. Error rates cover the whole rollout, and other
- * metrics show their values from the last step.
- */
+/** Summarises the latest step's metrics for a chat message, with the same values as its row in the report's table. */
 const summariseMetricValues = (rollout: Rollout): InlineText | null => {
-  const metricTexts = (getLatestStepRecord(rollout)?.metrics ?? [])
+  const step = getLatestStepRecord(rollout);
+  const metricTexts = (step?.metrics ?? [])
     .filter(({ canary }) => canary !== null)
     .slice(0, MAX_METRICS_SHOWN)
     .map((metric) => {
       const kind = rollout.plan.metrics.find(({ name }) => name === metric.name)?.kind;
-      const total = rollout.metrics.find(({ name }) => name === metric.name)?.total;
+      const { failures, requests } = metric;
       const [canary = '', stable = ''] = (['canary', 'stable'] as const).map((version) =>
-        kind === 'counted' && total !== undefined && total[version].requests > 0
-          ? formatRate(total[version].failures, total[version].requests)
+        kind === 'counted' && failures !== null && requests !== null && requests[version] > 0
+          ? formatRate(failures[version], requests[version])
           : formatVersionMetricValue(metric, version),
       );
       return inlineText`${inlineCode(metric.name)}${kind === 'latency' ? ' (slow requests)' : ''}: canary ${canary}, stable ${stable}`;
     });
-  return metricTexts.length === 0 ? null : joinInlineText(metricTexts, ' · ');
+  if (step === null || metricTexts.length === 0) return null;
+  return inlineText`At ${formatWeight(step.weight)}, ${joinInlineText(metricTexts, ' · ')}`;
 };
 
 const formatAdviceSentence = (text: string | null): InlineText | null =>

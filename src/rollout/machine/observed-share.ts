@@ -1,5 +1,6 @@
 // Computes the canary's observed share of the traffic, and checks it against the weight.
 
+import { computeMeasuredShare } from '../../analysis/counting/measured-share.ts';
 import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts';
 import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
@@ -34,7 +35,14 @@ const computeCanaryShareOfRequestRate = ({ share, shareMs }: MetricState): numbe
   return canaryRate / (canaryRate + stableRate);
 };
 
-export const computeObservedShare = (
+/** Returns the share that the reports show, or null if it could not be measured at the current weight. */
+export const computeObservedShare = (rollout: Rollout): BasisPoints | null => {
+  const state = findTrafficShareMetric(rollout);
+  return state === undefined ? null : computeMeasuredShare(state);
+};
+
+/** Estimates the share from all scrapes at the current weight, even if they miss some pods. It only checks the weight. */
+export const estimateTrafficShare = (
   rollout: Rollout,
 ): {
   readonly share: BasisPoints;
@@ -89,7 +97,7 @@ const estimateStickyClientShare = (state: MetricState): number =>
  * being one and a half scrapes apart.
  */
 export const checkObservedShare = (rollout: Rollout): Reason | null => {
-  const observed = computeObservedShare(rollout);
+  const observed = estimateTrafficShare(rollout);
   const state = findTrafficShareMetric(rollout);
   const { steps, abilities, target } = rollout.plan;
   if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingMatchedUserTraffic(rollout) || state === undefined)
@@ -121,7 +129,7 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   );
   if (!hasStickyClient && computeCanaryShareLowerBound(rollout, state) > expectedShare + tolerance) {
     return buildUnconfirmedReason(
-      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(observed.share)} of ${formatCount(observed.requests)} requests`,
+      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(computeObservedShare(rollout) ?? observed.share)} of ${formatCount(observed.requests)} requests`,
     );
   }
   // A canary without requests is not reported here if the metric comes from a preset. Presets have their own check for

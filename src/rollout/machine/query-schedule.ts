@@ -104,6 +104,11 @@ export const findDueMetricsQuery = (rollout: Rollout, now: Ms): SampleRequest | 
   const windowMs = Math.min(Math.max(weightAgeMs, shortestWindowMs), Math.max(interval, minWindowMs));
   const sampleTimes = rollout.metrics
     .filter(({ name }) => metrics.includes(name))
-    .map(({ sampledAt }) => sampledAt ?? rollout.stage.since);
+    .flatMap(({ sampledAt, uncountedSince }) => [
+      sampledAt ?? rollout.stage.since,
+      uncountedSince?.canary,
+      uncountedSince?.stable,
+    ])
+    .filter((at) => at != null);
   return { metrics, windowMs, from: Math.min(...sampleTimes) - minWindowMs };
 };

@@ -26,6 +26,7 @@ import { recordObservedPods, withPodPollDue } from './pods.ts';
 import { recordScrapeTimes } from './scrapes.ts';
 import { recordAutoscalerResize, withMinReplicasForLoad } from './sizing.ts';
 import { findStageDefinition, markWriteSuperseded } from './stage.ts';
+import { addGapToEndedStep } from './steps.ts';
 import { recordAnalysedDigests } from './tag-drift.ts';
 
 /** The delays between attempts of a rejected or failed write. */
@@ -87,7 +88,10 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
       if (effect.points === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
       if (shouldReadDrainCounters(rollout))
         return recordDrainCounters(rollout, effect.metrics, event.samples, event.now);
-      return recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
+      return addGapToEndedStep(
+        recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since),
+        rollout.metrics,
+      );
     case 'logs-read':
       return recordLogsReading(rollout, event.reading, event.now);
     case 'smoked':

@@ -1,4 +1,5 @@
 import { withoutRecentScrapes } from '../../analysis/comparison/comparing.ts';
+import { withUncountedGap } from '../../analysis/counting/gap.ts';
 import { doesCanaryServeUsers } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../model/rollout.ts';
@@ -33,7 +34,11 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
     leftMs: saved.leftMs + (saved.phase === 'left' ? Math.max(0, now - (saved.finishedAt ?? now)) : 0),
     unwatched: [...saved.unwatched, ...findUnanalysedPeriod(saved, now)],
     stage: createStageState(saved.stage.name, now),
-    metrics: saved.metrics.map((metric) => ({ ...withoutRecentScrapes(metric), cursors: {}, nextAt: now })),
+    metrics: saved.metrics.map((metric) => ({
+      ...withUncountedGap(saved, withoutRecentScrapes(metric)),
+      cursors: {},
+      nextAt: now,
+    })),
     // The state is saved before a weight is written, so it may not record yet that the canary has had traffic. If the
     // saved desired split gives the canary users, it is assumed to have had them.
     traffic: {

@@ -1,11 +1,14 @@
+import { addRequestCounts, computeFailureRatio, sanitiseCounts } from '../../analysis/comparison/evidence.ts';
 import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency } from '../../analysis/comparison/slowdown.ts';
 import { getOtherVersion, getVersionUnderTest } from '../../analysis/metric-state.ts';
-import type { MetricState, Rollout, StepMetric, StepRecord } from '../../model/rollout.ts';
+import type { CountsByVersion } from '../../model/metric.ts';
+import type { MetricState, RequestCounts, Rollout, StepMetric, StepRecord } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { VerificationLevel } from '../../model/traffic.ts';
+import { formatTime } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { listLogsStepMetrics } from './logs.ts';
-import { computeObservedShare } from './observed-share.ts';
+import { computeObservedShare, estimateTrafficShare } from './observed-share.ts';
 
 /** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */
 export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
@@ -18,13 +21,15 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
   }
   // The canary's traffic share is not recorded while requests are mirrored, because those copies are not a share of the
   // users' traffic.
-  const share = rollout.traffic.wanted.mirror > 0 ? null : computeObservedShare(rollout);
+  const isMirrored = rollout.traffic.wanted.mirror > 0;
+  const isSeenInMetrics = !isMirrored && record.verifiedAt !== null && estimateTrafficShare(rollout) !== null;
   const updatedRecord: StepRecord = {
     ...record,
     verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
     heldMs: hasStageFlag(rollout.stage, 'holdsStep') ? rollout.stage.heldMs : record.heldMs,
-    verification: share !== null && record.verifiedAt !== null ? 'V3' : getStepVerificationLevel(rollout, record),
-    observedShare: share?.share ?? null,
+    verification: isSeenInMetrics ? 'V3' : getStepVerificationLevel(rollout, record),
+    // A resumed step keeps the earlier job's share until it has measured its own.
+    observedShare: isMirrored ? null : (computeObservedShare(rollout) ?? record.observedShare),
     verdict,
     endedAt: verdict === 'running' ? null : now,
     metrics: [...rollout.metrics.map((metric) => toStepMetric(rollout, metric)), ...listLogsStepMetrics(rollout)],
@@ -74,17 +79,52 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     const unit = unitMs === null ? spec.unit : 'ms';
     return { ...common, canary: null, stable: null, ...values, unit, requests: null, failures: null };
   }
-  const { canary, stable } = metric.step;
-  const computeFailureRatio = (version: VersionRole): number | null =>
-    metric.step[version].requests === 0
-      ? null
-      : Math.min(1, metric.step[version].failures / metric.step[version].requests);
+  return { ...common, unit: null, ...toStepCounts(metric.step) };
+};
+
+/** Counts are rounded, because subtracting probes or an earlier job's requests can leave fractions. */
+const toStepCounts = (counts: CountsByVersion): Pick<StepMetric, 'canary' | 'stable' | 'requests' | 'failures'> => {
+  const roundCounts = ({ requests, failures }: RequestCounts): RequestCounts =>
+    sanitiseCounts({ requests: Math.round(requests), failures: Math.round(failures) });
+  const [canary, stable] = [roundCounts(counts.canary), roundCounts(counts.stable)];
   return {
-    ...common,
-    canary: computeFailureRatio('canary'),
-    stable: computeFailureRatio('stable'),
-    unit: null,
+    canary: canary.requests === 0 ? null : computeFailureRatio(canary),
+    stable: stable.requests === 0 ? null : computeFailureRatio(stable),
     requests: { canary: canary.requests, stable: stable.requests },
     failures: { canary: canary.failures, stable: stable.failures },
   };
+};
+
+/**
+ * Adds the requests of a period without a job to the step that it belongs to. A job that takes over only to roll back
+ * ends that step before its first query. `before` holds the metrics before the latest query.
+ */
+export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState[]): Rollout => {
+  const record = rollout.steps.at(-1);
+  if (rollout.phase !== 'rolling-back' || record === undefined || record.verdict === 'passed') return rollout;
+  // A step that the earlier job ended does not span the period.
+  if ((record.endedAt ?? 0) < (rollout.unwatched.at(-1)?.to ?? Infinity)) return rollout;
+  const metrics = record.metrics.map((stepMetric): StepMetric => {
+    const [earlier, current] = [before, rollout.metrics].map((list) =>
+      list.find(({ name }) => name === stepMetric.name),
+    );
+    const { requests, failures } = stepMetric;
+    if (earlier === undefined || current === undefined || requests === null || failures === null) return stepMetric;
+    const isGapInStep = (version: VersionRole): boolean =>
+      (earlier.uncountedSince?.[version] ?? Infinity) < (record.endedAt ?? 0) &&
+      rollout.reason?.metric !== stepMetric.name;
+    if (!isGapInStep('canary') && !isGapInStep('stable')) return stepMetric;
+    const addGap = (version: VersionRole): RequestCounts => {
+      const counted = { requests: requests[version], failures: failures[version] };
+      if (!isGapInStep(version)) return counted;
+      return addRequestCounts(counted, {
+        requests: current.total[version].requests - earlier.total[version].requests,
+        failures: current.total[version].failures - earlier.total[version].failures,
+      });
+    };
+    const since = earlier.uncountedSince?.canary ?? earlier.uncountedSince?.stable ?? 0;
+    const verdict = { verdict: 'ignored', odds: null, explanation: `not analysed after ${formatTime(since)}` } as const;
+    return { ...stepMetric, ...verdict, ...toStepCounts({ canary: addGap('canary'), stable: addGap('stable') }) };
+  });
+  return { ...rollout, steps: [...rollout.steps.slice(0, -1), { ...record, metrics }] };
 };

@@ -76,6 +76,17 @@ const expectApiRequestsWithinBudget = (
   );
 };
 
+/** Traefik splits by weighted round-robin, so clients see each weight exactly, even while the canary scales up. */
+const expectTrueObservedShares = ({ claims }: SuiteContext, { result }: ActionRun): void => {
+  const shares = getArrayAtPath(result, 'steps').map((step) => getNumberAtPath(step, 'observedShare'));
+  claims.claim(
+    'each observed share is within 2 points of its weight, or was not measured',
+    shares.some((share) => share > 0) &&
+      WEIGHTS.every((weight, index) => !(Math.abs((shares[index] ?? weight) - weight) > 2)),
+    shares,
+  );
+};
+
 const runGoodRelease = async (context: SuiteContext, namespace: string): Promise<void> => {
   const route = buildAppHttpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
   const objects = [
@@ -116,6 +127,7 @@ const runGoodRelease = async (context: SuiteContext, namespace: string): Promise
     '2.0',
     WEIGHTS.map((weight) => weight / 100),
   );
+  expectTrueObservedShares(context, run);
   expectApiRequestsWithinBudget(context, shop.user, held, run);
   expectTraefikPresetResults(context, run, opened.traffic.answers);
   await expectStablePromoted(context, opened, 'checkout', image);

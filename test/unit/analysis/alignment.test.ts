@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { alignCanaryAndStableScrapes } from '../../../src/analysis/counting/alignment.ts';
 import type { OpenReading } from '../../../src/model/metric.ts';
@@ -29,12 +30,29 @@ describe('time alignment of canary and stable readings', () => {
     ]);
   });
 
-  test('counts all of stable’s failures from an incident that began in an overlapping reading', () => {
+  test('scores all of stable’s failures from an incident that began in an overlapping reading', () => {
     const stable = [buildReading('s', -10, 900), buildReading('s', 20, 900), buildReading('s', 50, 900, 90)];
 
     expect(alignCanaryWithStable(canary, stable).settled).toMatchObject([
-      { reference: { requests: 900, failures: [90] } },
+      { cautiousReference: { requests: 900, failures: [90] }, reference: { requests: 900, failures: [60] } },
     ]);
+  });
+
+  test('counts each of stable’s failures once, whatever its rates and the offset of the scrapes', () => {
+    const failureCounts = fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 1, maxLength: 8 });
+    fc.assert(
+      fc.property(failureCounts, fc.integer({ min: 1, max: 29 }), (failures, offset) => {
+        const stable = [0, ...failures, 0].map((count, index) => buildReading('s', 30 * index, 100, count));
+        const readings = stable.slice(1).map((_, index) => buildReading('c', 30 * index + offset, 10));
+        const { settled } = alignCanaryWithStable(readings, stable);
+
+        const counted = settled.reduce((sum, { reference }) => sum + (reference?.failures[0] ?? 0), 0);
+        expect(counted).toBeCloseTo(
+          failures.reduce((sum, count) => sum + count),
+          3,
+        );
+      }),
+    );
   });
 
   test('compares a canary reading provisionally with the stable pods that were scraped after it', () => {

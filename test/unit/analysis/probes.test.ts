@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkMultiWorkerCounters } from '../../../src/analysis/counting/no-counter.ts';
 import { withoutProbeRequests } from '../../../src/analysis/counting/probes.ts';
@@ -27,6 +28,23 @@ const countUserRequests = (scrapeReadings: readonly ScrapeReading[], options = {
 describe('subtraction of probe requests without a path label', () => {
   test('counts no user requests if there are only probes, whichever scrape they fall into', () => {
     expect(countUserRequests(buildReadings([[2], [1], [2], [2], [1], [1], [2]])).flat()).toEqual(Array(14).fill(0));
+  });
+
+  test('never leaves more slow requests than requests in a histogram', () => {
+    const scrapeCounts = fc.array(fc.tuple(fc.nat(6), fc.nat(6)), { maxLength: 6 });
+    fc.assert(
+      fc.property(scrapeCounts, (scrapes) => {
+        const readings = scrapes.map(([fast, slow], index) => ({
+          ...{ pod: 'c', from: index * 15_000, to: (index + 1) * 15_000, requests: fast + slow, failures: [slow] },
+          counts: { 'requests ': fast + slow, '>0.05 ': slow },
+        }));
+
+        for (const reading of withoutProbeRequests(readings, {}, { arm: 'canary', signals: SIGNALS }).readings)
+          expect(Math.max(reading.failures[0] ?? 0, reading.counts['>0.05 '] ?? 0)).toBeLessThanOrEqual(
+            reading.requests,
+          );
+      }),
+    );
   });
 
   test('ignores failed readiness probes before the first user request, but counts later 503s', () => {

@@ -1,4 +1,5 @@
-import { NO_EVIDENCE, updateEvidence } from '../../../src/analysis/comparison/evidence.ts';
+import { markStepStartInTotals } from '../../../src/analysis/comparison/counted-requests.ts';
+import { addRequestCounts, updateEvidence } from '../../../src/analysis/comparison/evidence.ts';
 import {
   type AnalysisContext,
   analyseMetrics,
@@ -7,6 +8,7 @@ import {
   getMetricCalibration,
   type MetricInput,
 } from '../../../src/analysis/comparison/verdict.ts';
+import { createSequentialTestState, getOtherVersion } from '../../../src/analysis/metric-state.ts';
 import type { LatencySpec } from '../../../src/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/model/rollout.ts';
@@ -70,20 +72,25 @@ const withMetricCalibrations = (
 
 const buildMetricInput = (metric: MetricUnderAnalysis, { judgement, steps, subject }: AnalysisContext): MetricInput => {
   const { spec = COUNTED_ERROR_METRIC, ticks, streams, failuresByPod = {} } = metric;
-  const buildStream = (bound: number | null, counts: readonly PollFailureCounts[]): EvidenceStream => ({
-    bound,
-    pending: { stable: null, canary: null },
-    total: { stable: toRequestCounts([0, 0]), canary: toRequestCounts([0, 0]) },
-    evidence: counts.reduce(
-      (evidence, { subject: subjectCounts, reference, step = 0, frozen = null }) =>
-        updateEvidence(
-          evidence,
-          { step, subject: toRequestCounts(subjectCounts), reference: toRequestCounts(reference), frozen },
-          buildEvidenceSettings(spec, getMetricCalibration(judgement, spec.name), steps, bound),
-        ),
-      NO_EVIDENCE,
-    ),
-  });
+  const buildStream = (bound: number | null, polls: readonly PollFailureCounts[]): EvidenceStream => {
+    const settings = buildEvidenceSettings(spec, getMetricCalibration(judgement, spec.name), steps, bound);
+    const other = getOtherVersion(subject);
+    let stream = createSequentialTestState(bound);
+    for (const { step = 0, frozen = null, ...poll } of polls) {
+      const counts = { subject: toRequestCounts(poll.subject), reference: toRequestCounts(poll.reference) };
+      const { total, evidence } = stream;
+      stream = {
+        ...markStepStartInTotals(stream, step),
+        total: {
+          ...total,
+          [subject]: addRequestCounts(total[subject], counts.subject),
+          [other]: addRequestCounts(total[other], counts.reference),
+        },
+        evidence: updateEvidence(evidence, { ...counts, step, frozen }, settings),
+      };
+    }
+    return stream;
+  };
   const allStreams = ticks === undefined ? (streams ?? []) : [{ bound: null, ticks }];
   const lastStep = allStreams[0]?.ticks.at(-1)?.step ?? 0;
   const lastStepTicks = (allStreams[0]?.ticks ?? []).filter(({ step = 0 }) => step === lastStep);

@@ -13,7 +13,8 @@ const PODS = ['a', 'b', 'c'];
 
 const buildRolloutAtVerifiedWeight = (): Rollout => {
   const rollout = createInitialRollout(buildThreeStepPlan(), START);
-  return { ...rollout, phase: 'progressing', step: 0, stage: { ...rollout.stage, name: 'bake', verifiedAt: START } };
+  const stage: Rollout['stage'] = { ...rollout.stage, name: 'bake', verifiedAt: START };
+  return { ...rollout, phase: 'progressing', step: 0, stage, observation: EMPTY_OBSERVATION };
 };
 
 /** Builds a sample in which each pod has these totals, and is scraped at its own offset within the second. */
@@ -47,7 +48,7 @@ test('does not inflate the observed share of a version that was scraped once mor
   const rollout = recordMetricSamples(buildRolloutAtVerifiedWeight(), ['errors'], samples, START + 8_000);
 
   expect(rollout.metrics[0]?.share).toEqual({ canary: 150, stable: 180 });
-  expect(computeObservedShare(rollout)?.share).toBe(5_000);
+  expect(computeObservedShare(rollout)).toBe(5_000);
 });
 
 test('reports no observed share while only the canary has been scraped twice', () => {

@@ -1,0 +1,92 @@
+// Measures the canary's share of the traffic for the reports.
+//
+// A new pod gets requests some seconds before its first scrape, and takes them from the other pods of its version. The
+// share is therefore measured only in periods with a fixed number of ready pods, each of which has been scraped.
+
+import type { PodRequestTally, ShareMeasurement, SharePeriod } from '../../model/metric.ts';
+import type { MetricState, Rollout } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
+import { ALL_TRAFFIC, type BasisPoints, type VersionRole } from '../../util/units.ts';
+import type { PollCounts } from './counting.ts';
+import { getPodFirstSeenTime } from './increments.ts';
+import { countScrapedAppPods } from './step-traffic.ts';
+
+const VERSIONS: readonly VersionRole[] = ['canary', 'stable'];
+const NO_REQUESTS: ShareMeasurement['earlier'] = { canary: 0, stable: 0 };
+
+/** Estimates each version's requests in a period from the request rates of its pods. Returns zeros if a pod is missing. */
+const estimatePeriodRequests = ({ ready, tallies }: SharePeriod): ShareMeasurement['earlier'] => {
+  const rates = { canary: 0, stable: 0 };
+  for (const version of VERSIONS) {
+    const pods = tallies.filter((tally) => tally.version === version);
+    const servingPods = pods.filter(({ requests }) => requests > 0).length;
+    const readyPods = ready[version];
+    // More serving pods than ready ones means that a pod was replaced, and that its traffic would count twice.
+    if (readyPods === null ? pods.length === 0 : pods.length < readyPods || servingPods > readyPods) return NO_REQUESTS;
+    for (const { requests, from, to } of pods) rates[version] += requests / (to - from);
+  }
+  // The pod with the shortest measurement limits how precise the period is, and so how much it counts.
+  const ms = Math.min(...tallies.map(({ from, to }) => to - from));
+  return { canary: rates.canary * ms, stable: rates.stable * ms };
+};
+
+const sumMeasuredRequests = ({ earlier, period }: ShareMeasurement): ShareMeasurement['earlier'] => {
+  const current = estimatePeriodRequests(period);
+  return { canary: earlier.canary + current.canary, stable: earlier.stable + current.stable };
+};
+
+const mergeTalliesByPod = (tallies: readonly PodRequestTally[]): readonly PodRequestTally[] => {
+  const merged = new Map<string, PodRequestTally>();
+  for (const tally of tallies) {
+    const key = `${tally.version}|${tally.pod}`;
+    const { from, requests } = merged.get(key) ?? { from: tally.from, requests: 0 };
+    merged.set(key, { ...tally, from, requests: requests + tally.requests });
+  }
+  return [...merged.values()];
+};
+
+/** Adds one poll's scrapes to the measurement. A version's entry is null if the poll had no usable data for it. */
+export const updateShareMeasurement = (
+  rollout: Rollout,
+  metric: MetricState,
+  polls: Readonly<Record<VersionRole, Pick<PollCounts, 'readings' | 'gap'> | null>>,
+): MetricState => {
+  const { observation, stage } = rollout;
+  if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
+  const countReadyPods = (version: VersionRole): number | null =>
+    countScrapedAppPods(rollout, metric, version) === 0 ? null : (observation[version]?.ready ?? 0);
+  const ready = { canary: countReadyPods('canary'), stable: countReadyPods('stable') };
+  const before = metric.shareMeasurement;
+  let earlier = before?.earlier ?? NO_REQUESTS;
+  let period = before?.period ?? { ready, since: stage.verifiedAt, tallies: [], unconfirmed: [] };
+  const havePodsChanged = VERSIONS.some((version) => (period.ready[version] ?? ready[version]) !== ready[version]);
+  const areRequestsLost = VERSIONS.some((version) => polls[version]?.gap === 'lost');
+  if (havePodsChanged || areRequestsLost || stage.verifiedAt > period.since) {
+    if (!areRequestsLost) earlier = sumMeasuredRequests({ earlier, period });
+    period = { ready, since: Math.max(observation.at, stage.verifiedAt), tallies: [], unconfirmed: [] };
+  }
+
+  const scrapes = [...period.unconfirmed];
+  for (const version of VERSIONS) {
+    for (const { pod, from, to, requests } of polls[version]?.readings ?? []) {
+      // A pod's first scrape holds the requests of an unknown length of time.
+      const firstScrapeAt = getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) ?? 0;
+      if (to > from && from >= Math.max(period.since, firstScrapeAt))
+        scrapes.push({ version, pod, from, to, requests });
+    }
+  }
+  // While a pod is starting, only the next poll of the cluster shows whether it was ready during a scrape.
+  const isPodStarting = VERSIONS.some(
+    (version) => (ready[version] ?? Infinity) < (observation[version]?.replicas ?? 0),
+  );
+  const isConfirmed = ({ to }: PodRequestTally): boolean => !isPodStarting || to <= observation.at;
+  const tallies = mergeTalliesByPod([...period.tallies, ...scrapes.filter(isConfirmed)]);
+  const unconfirmed = scrapes.filter((scrape) => !isConfirmed(scrape));
+  return { ...metric, shareMeasurement: { earlier, period: { ready, since: period.since, tallies, unconfirmed } } };
+};
+
+/** Returns the canary's share of the requests at the current weight, or null if no period could be measured. */
+export const computeMeasuredShare = ({ shareMeasurement }: MetricState): BasisPoints | null => {
+  const { canary, stable } = shareMeasurement === undefined ? NO_REQUESTS : sumMeasuredRequests(shareMeasurement);
+  return canary + stable === 0 ? null : Math.round((ALL_TRAFFIC * canary) / (canary + stable));
+};
