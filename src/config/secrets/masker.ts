@@ -54,6 +54,8 @@ const isAddressOrNumber = (value: string): boolean =>
 type SecretTest = (value: string) => boolean;
 const isSecretData: SecretTest = () => true;
 const isSecretArgument: SecretTest = (value) => !isAddressOrNumber(value);
+/** A values file also has many names, such as labels and classes, which findings and their advice quote. */
+const isSecretFileValue: SecretTest = (value) => /[^\w.:/%-]/.test(value) || looksLikePassword(value);
 
 export const createSecretMasker = (): SecretMasker => {
   const publicNames = new Set(OWN_WORDS.split(' '));
@@ -105,7 +107,7 @@ export const createSecretMasker = (): SecretMasker => {
 
   const addValuesFile: SecretMasker['addValuesFile'] = (text) => {
     for (const [, key = '', value = ''] of text.matchAll(/([\w-]{1,100})["']?:[ \t]*["'*&!]?([^\s"',}]+)/g))
-      addHelmValues(value, key, looksLikePassword);
+      addHelmValues(value, key, isSecretFileValue);
   };
 
   /** Searches the whole spec, because each kind of workload has its containers somewhere else. */
@@ -144,7 +146,7 @@ export const createSecretMasker = (): SecretMasker => {
   return {
     addCredentials,
     addCommand,
-    addValues: (values) => addHelmValues(values, '', looksLikePassword),
+    addValues: (values) => addHelmValues(values, '', isSecretFileValue),
     addValuesFile,
     addObjects,
     hide: (value) =>

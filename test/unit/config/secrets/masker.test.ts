@@ -112,6 +112,14 @@ test('masks the credentials that it recognises in a message, without knowing the
   );
 });
 
+test('hides a name-like value of a values file only in the error of a tool', () => {
+  const secrets = createSecretMasker();
+  secrets.addValues({ pool: 'high-memory', licence: 'tusk&ivory' });
+
+  expect(secrets.hide('high-memory, tusk&ivory')).toBe('high-memory, ***');
+  expect(secrets.hideInToolError('high-memory, tusk&ivory')).toBe('***, ***');
+});
+
 test('masks a plain word if its key names a credential, but only as a whole word', () => {
   const secrets = createSecretMasker();
   secrets.addValues({ password: 'admin', logLevel: 'error', env: [{ name: 'API_TOKEN', value: 'walrus' }] });
