@@ -24,7 +24,7 @@ export const TEXT_FIELDS = {
 type TextKind = (typeof TEXT_FIELDS)[keyof typeof TEXT_FIELDS];
 
 /** Nothing inside these fields is text, whatever its key is. A plan has the user's pod template, for example. */
-export const VERBATIM_FIELDS = ['plan', 'memos', 'lives', 'baseline', 'placebo'] as const;
+export const VERBATIM_FIELDS = ['plan', 'fieldOwners', 'memos', 'lives', 'baseline', 'placebo'] as const;
 
 const KINDS_BY_FIELD: ReadonlyMap<string, TextKind> = new Map(Object.entries(TEXT_FIELDS));
 
