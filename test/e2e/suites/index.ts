@@ -12,6 +12,7 @@ import { endpointsSuite } from './endpoints.ts';
 import { enginesSuite } from './engines/index.ts';
 import { examplesSuite } from './examples.ts';
 import { faultsSuite } from './faults.ts';
+import { fieldManagersSuite } from './field-managers.ts';
 import { fitnessSuite } from './fitness.ts';
 import { gitopsSuite } from './gitops.ts';
 import { goodSuite } from './good.ts';
@@ -77,6 +78,7 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   measuresSuite,
   receiversSuite,
   rollbackSuite,
+  fieldManagersSuite,
   harmSuite,
   goodSuite,
   routesSuite,
@@ -124,6 +126,7 @@ export const SHORT_FORM_SUITES: readonly E2eSuite[] = [
   edgeRoutersSuite,
   raceSuite,
   rollbackSuite,
+  fieldManagersSuite,
   watchdogSuite,
   harmSuite,
   afterIncidentSuite,
