@@ -4,6 +4,7 @@
 //    ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildGroupRelease, inGroupShop } from '../acceptance/group-shop.ts';
 import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/log-lines.ts';
 import { startShopRelease } from '../acceptance/rollout-control.ts';
 import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/shop.ts';
@@ -36,6 +37,11 @@ const createWholeReleaseCase =
     const { outputs } = await shop.release({ ...app.inputs(GOOD_IMAGE), ...inputs }, app.run).finally(app.close);
     if (outputs['status'] !== status) throw new Error(`it ended as ${JSON.stringify(outputs)}`);
   };
+
+const pauseRollbackAfterApply = async (shop: Shop): Promise<void> => {
+  await createWholeReleaseCase('apply', {}, 'promoted')(shop);
+  await createPausedRunCase({ command: 'rollback', image: '', weights: '20, 60', until: '20' })(shop);
+};
 
 const INGRESS = {
   apiVersion: 'networking.k8s.io/v1',
@@ -88,17 +94,33 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
   ],
   ['apply-promoted', { objects: [] }, createWholeReleaseCase('apply', {}, 'promoted')],
   ['followers-promoted', { objects: [] }, createWholeReleaseCase('followers', {}, 'promoted')],
+  ['apply-rollback-paused-at-20', { objects: [] }, pauseRollbackAfterApply],
+];
+const GROUP_CASES: readonly (readonly [name: string, inputs: StepInputs, status: string])[] = [
+  ['group-paused-at-20', { weights: '20, 60', until: '20' }, 'paused'],
+  ['group-promoted', {}, 'promoted'],
 ];
 
+const isSelected = ([name]: readonly [string, ...unknown[]]): boolean => onlyCase === undefined || name === onlyCase;
+const saveSnapshot = (shop: Shop, name: string): void => {
+  writeFileSync(join(folder, `${name}.json`), `${JSON.stringify(takeReleasedSnapshot(shop, release), null, 2)}\n`);
+  console.log(name);
+};
+
 mkdirSync(folder, { recursive: true });
-for (const [name, options, runCase] of CASES.filter(([name]) => onlyCase === undefined || name === onlyCase)) {
+for (const [name, options, runCase] of CASES.filter(isSelected)) {
   const shop = await openShop(options);
   try {
     if (options.objects?.length !== 0) await shop.ready('shop', 'checkout');
     await runCase(shop);
-    writeFileSync(join(folder, `${name}.json`), `${JSON.stringify(takeReleasedSnapshot(shop, release), null, 2)}\n`);
-    console.log(name);
+    saveSnapshot(shop, name);
   } finally {
     await shop.stop();
   }
 }
+for (const [name, inputs, status] of GROUP_CASES.filter(isSelected))
+  await inGroupShop('apply', async (team) => {
+    const { outputs } = await team.deploy(buildGroupRelease('2'), inputs);
+    if (outputs['status'] !== status) throw new Error(`it ended as ${JSON.stringify(outputs)}`);
+    saveSnapshot(team, name);
+  });
