@@ -25,7 +25,7 @@ import { checkReleasedByOtherStep } from '../whole-release/plan/other-deployment
 import { planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
 import type { PlanningContext } from '../whole-release/plan/planning.ts';
 import { listLiveObjects } from '../whole-release/plan/planning.ts';
-import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback-effect.ts';
+import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback.ts';
 import { checkServiceChanges } from '../whole-release/plan/service-ports.ts';
 import type { ResultOrFindings } from '../whole-release/source.ts';
 import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
@@ -177,10 +177,7 @@ export const runReleasePreflight = async (
 
   const members = await checkCanaries(input, planning.value, applicationPlan, runPreflight);
   if (!members.ok) return { kind: 'rejected', findings: [...warnings, ...members.problem] };
-  const errors = checkRollbackRestoresSomething(
-    applicationPlan,
-    members.value.map(({ plan }) => plan.target),
-  );
+  const errors = checkRollbackRestoresSomething(applicationPlan);
   if (errors.length > 0) return { kind: 'rejected', findings: [...errors, ...warnings] };
 
   const log = createApplicationLogger(input);

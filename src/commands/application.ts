@@ -2,12 +2,15 @@
 // pre-flight checks, and releases that need no canary.
 
 import { createFinding, type Finding, formatNoteLine, formatWarningText } from '../findings/finding.ts';
+import { LAST_RELEASE_ANNOTATION, parseLastReleaseAnnotation } from '../kube/objects/last-release.ts';
 import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../kube/objects/objects.ts';
 import { formatRoleYaml } from '../kube/objects/rbac.ts';
 import { describeApplicationChanges } from '../model/application.ts';
 import type { FirstRelease, RunOutcome } from '../model/outcome.ts';
+import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import { buildRejectionFromFindings } from '../model/rejection.ts';
+import { pickWorkflowRunAttemptFields } from '../model/run-order.ts';
 import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
@@ -16,11 +19,20 @@ import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import type { Application } from '../whole-release/application.ts';
 import { applyWithoutCanary } from '../whole-release/direct.ts';
-import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
+import {
+  buildCreateObjectRequest,
+  buildMergePatchRequest,
+  withAddedAnnotations,
+} from '../whole-release/objects/apply.ts';
 import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
 import type { ApplicationPlan } from '../whole-release/plan/application-plan.ts';
 import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
-import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
+import {
+  createApiTimeoutSignal,
+  type TaskContext,
+  type TaskResult,
+  writeWithConflictRetry,
+} from '../whole-release/tasks/task.ts';
 import { createApplicationLogger } from './application-logger.ts';
 import type { DirectReleasePlan } from './application-preflight.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
@@ -29,6 +41,7 @@ import { verifyNamedDeployments } from './verify-stable.ts';
 
 export interface ApplicationInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
+  readonly run: RunInfo;
   readonly rolloutId: string;
   readonly store: StateStore;
   readonly files: Application;
@@ -171,6 +184,14 @@ export const buildPlanOutcomeWithoutCanary = (
     role: formatRoleYaml(planned.permissions, namespace),
   });
 
+/** Keeps a re-run of this job from undoing the rollback. A rollout writes the same annotation when it ends. */
+const markRollbackAsDone = (context: TaskContext, run: RunInfo): Promise<TaskResult> =>
+  writeWithConflictRetry(context, context.stable, (live) => {
+    const lastRelease = { ...parseLastReleaseAnnotation(live), ...pickWorkflowRunAttemptFields(run), isRollback: true };
+    const annotation = { [LAST_RELEASE_ANNOTATION]: JSON.stringify(lastRelease) };
+    return live && buildMergePatchRequest(context.stable, live, withAddedAnnotations(live, annotation));
+  });
+
 /**
  * Applies all changes of the Helm chart or the manifests at once. The caller must hold the lock, which this function
  * releases.
@@ -201,6 +222,8 @@ export const runReleaseWithoutCanary = async (
   const failure = await runWhileHoldingLease(input, (lockLoss) =>
     applyWithoutCanary(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
+
+  if (failure === null && spec.command === 'rollback') await markRollbackAsDone(context, input.run);
 
   const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {
     const times = { startedAt, finishedAt: clock.now() };

@@ -43,13 +43,15 @@ const isPendingHelmRevisionFromThisTool = async (
   namespace: string,
   pendingRevision: HelmRevision,
 ): Promise<boolean> => {
-  for (const name of listNamedDeployments(spec)) {
+  // The killed run may have released this Deployment together with another, which then has the annotation.
+  const { state } = await loadReleaseState(store);
+  const group = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout.plan.target.group : [];
+  for (const name of new Set([...listNamedDeployments(spec), ...(group ?? [])])) {
     const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, name), createApiTimeoutSignal());
     if (isRevisionStartedByThisAction(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
   }
   // The action recognises its own pending Helm revision by an annotation on the Deployment. A first install has no
   // Deployment to annotate, so its only trace is the lock that it left behind.
-  const state = await store.load(createApiTimeoutSignal());
   return pendingRevision.number === 1 && state.kind === 'none' && state.lock !== null;
 };
 

@@ -6,7 +6,7 @@ import type { Spec } from '../model/spec.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { readReleaseRecord } from '../whole-release/objects/record.ts';
+import { readRecordToUndo } from '../whole-release/objects/record.ts';
 import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
 import type { ReleaseInput } from './release-input.ts';
 
@@ -29,7 +29,7 @@ const readGroupOfLastRelease = async (input: ReleaseInput, namespace: string): P
   if (!stable.ok) return stable;
   const named = listNamedDeployments(spec);
   const others: string[] = [];
-  for (const name of readReleaseRecord(stable.value)?.group ?? []) {
+  for (const name of readRecordToUndo(stable.value)?.group ?? []) {
     if (named.includes(name) || findMemberSettings?.(name) == null) continue;
     const live = await readDeployment(input, namespace, name);
     if (!live.ok) return live;

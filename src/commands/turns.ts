@@ -2,6 +2,7 @@
 // writes all of those Deployments, so it waits while any of them is locked. It checks again after taking its own lock,
 // and backs off if another run has locked at the same time.
 
+import { RELEASE_RECORD_ANNOTATION } from '../kube/objects/last-release.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -20,7 +21,6 @@ import { mapInBatches } from '../util/batches.ts';
 import { asRecord } from '../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import { getObjectAnnotation } from '../whole-release/objects/apply.ts';
-import { RELEASE_RECORD_ANNOTATION } from '../whole-release/objects/record.ts';
 import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 
 export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | 'cancelled' | 'log'> {

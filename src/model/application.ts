@@ -141,6 +141,10 @@ export type DeploymentVersion = Infer<typeof deploymentVersionSchema>;
 const imagePinSchema = z.object({ image: textSchema, digest: z.string().regex(/^[a-z0-9]+:[0-9a-f]+$/) });
 export type ImagePin = Infer<typeof imagePinSchema>;
 
+/** The ConfigMap of a rollback record, with the digest that proves the record's content. */
+const rollbackRecordRefSchema = z.object({ name: objectNameSchema, digest: textSchema });
+export type RollbackRecordRef = Infer<typeof rollbackRecordRefSchema>;
+
 export const applicationSchema = z.object({
   /**
    * The input that defines the released objects. It is `followers` whenever the release uses neither `helm` nor
@@ -158,6 +162,10 @@ export const applicationSchema = z.object({
    * `helm.rollbackTo` instead.
    */
   undoes: textSchema.exactOptional(),
+  /** Set if a rollback cannot restore everything. It ends as `halted` then, with this text. */
+  unrestored: textSchema.exactOptional(),
+  /** The rollback records of the last release, which are deleted once this release has replaced it. */
+  earlierRecords: z.array(objectNameSchema).exactOptional(),
   /** The objects that the release creates, updates, restarts or deletes. */
   changes: z.array(changeSchema).max(MAX_APPLICATION_CHANGES),
   /**
@@ -176,7 +184,7 @@ export const applicationSchema = z.object({
   group: z.array(objectNameSchema).max(MAX_GROUP_SIZE).exactOptional(),
   /** True if another Deployment's rollout runs the release's tasks. This plan then lists no changes or migrations. */
   followsLead: flagSchema,
-  /** The Deployment that owns the key which encrypts the previous versions of objects. If unset, stable does. */
+  /** In a release of version 1.0.0, the Deployment that owns the key of the `previous-encrypted` annotations. */
   keyOwner: objectNameSchema.exactOptional(),
   /** The other Deployments that get a new version without a canary. */
   untested: z.array(deploymentVersionSchema).exactOptional(),
@@ -206,7 +214,13 @@ export const applicationSchema = z.object({
       release: objectNameSchema,
       /** The latest Helm revision when the plan was made, or 0 if there was none. */
       revision: countSchema,
+      /** The revision that ran when the plan was made. Unset if that is the latest one. */
+      installed: countSchema.exactOptional(),
       rollbackTo: countSchema.exactOptional(),
+      /** In a rollback, the objects that Helm would delete, and that are marked to be kept while it runs. */
+      kept: z.array(applicationRefSchema).exactOptional(),
+      /** In a rollback, the digest of the release whose rollback record corrects the revision in `rollbackTo`. */
+      undoes: textSchema.exactOptional(),
       /**
        * True if Helm runs last, because the chart contains the route or the autoscaler, or removes stable's Service or
        * one of its ports. Read it with `isHelmPlannedLast`. The key keeps the name under which it is saved.
@@ -241,6 +255,9 @@ export const applicationSchema = z.object({
 export type PlannedApplication = Infer<typeof applicationSchema>;
 
 export const isHelmPlannedLast = (plan: PlannedApplication | undefined): boolean => plan?.helm?.ownsRoute === true;
+
+export const isRollbackPlan = ({ undoes, helm }: PlannedApplication): boolean =>
+  undoes !== undefined || helm?.rollbackTo !== undefined;
 
 export const applicationProgressSchema = z.object({
   /**
@@ -284,6 +301,9 @@ export const generatedDocumentsSchema = z.array(
 );
 export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
 
+/** The most changes that fit into the annotation on stable. The rollback record has all of them. */
+export const MAX_ANNOTATED_CHANGES = 500;
+
 export const releaseRecordSchema = z.object({
   ...applicationSchema.pick({
     via: true,
@@ -300,6 +320,17 @@ export const releaseRecordSchema = z.object({
   jobsDigest: textSchema.exactOptional(),
   /** The digest of stable's pod template. Unset while stable is still being created. */
   template: textSchema.exactOptional(),
+  /** The digest of stable's images and last-applied configuration, which most hand edits leave as they are. */
+  version: textSchema.exactOptional(),
+  promotedAt: instantSchema.exactOptional(),
+  /** The Helm revision that the release made, and the latest one before it. */
+  revisions: z.object({ own: countSchema, earlier: countSchema }).exactOptional(),
+  /** What the release replaced, with one record for each attempt. Unset for a release of version 1.0.0 or earlier. */
+  rollbackRecords: z.array(rollbackRecordRefSchema).exactOptional(),
+  /** Set while a rollback of this release has updated stable, and has not completed. The next rollback completes it. */
+  openRollback: z
+    .object({ records: z.array(rollbackRecordRefSchema), revision: countSchema.exactOptional() })
+    .exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),
   migrations: z.array(textSchema).max(200),
   /**

@@ -17,6 +17,7 @@ export const TEXT_FIELDS = {
   text: 'message',
   trafficProblem: 'message',
   trouble: 'message',
+  unrestored: 'message',
   waitingFor: 'message',
   warnings: 'message',
   why: 'message',

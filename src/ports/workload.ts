@@ -45,6 +45,8 @@ export interface WorkloadRequest {
   /** The name of stable's Service, or null to auto-detect it. */
   readonly service: string | null;
   readonly version: RequestedVersion;
+  /** True for `command: rollback`, wherever its version comes from. */
+  readonly isRollback?: true;
   /** Set if the canary is not compared with stable, so that stable's pods need not be ready. */
   readonly skipsAnalysis?: true;
   /** The Services whose target ports the release changes together with the pods. */

@@ -30,6 +30,7 @@ export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: Worklo
   service: spec.service,
   version: getRequestedVersion(spec),
   ...(spec.retargetedServices && { retargetedServices: spec.retargetedServices }),
+  ...(spec.command === 'rollback' && { isRollback: true }),
   ...(spec.skipsAnalysis && { skipsAnalysis: true }),
   ...(spec.preview === undefined ? {} : { preview: spec.preview }),
   ...(usesServicePlaceholder(spec) ? { metricsByService: true } : {}),

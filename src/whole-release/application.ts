@@ -10,16 +10,19 @@ import type { Cluster } from '../ports/cluster.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
 import {
   loadHelmChart,
-  readConfigHooks,
   readRollbackHooks,
+  readUpgradeHooks,
   rerenderChartAndDetectGeneratedValues,
   withSavedGeneratedChartValues,
 } from './chart.ts';
 import { createHelmClient, type HelmClient } from './helm/client.ts';
 import { parseHelmCommand } from './helm/command.ts';
 import type { HelmRelease } from './helm/release.ts';
+import type { UndoneRelease } from './rollback/undone-release.ts';
 import {
   computeReleaseDigest,
+  listConfigHooks,
+  listLastingHooks,
   loadManifests,
   parseManifestAndRegisterSecrets,
   type ReleaseSource,
@@ -44,6 +47,8 @@ export interface InstalledRevision {
   readonly rollbackHooks: readonly KubeObject[];
   /** The ConfigMaps and Secrets that this revision wrote as pre-upgrade hooks. */
   readonly configHooks: readonly KubeObject[];
+  /** All pre-upgrade hooks of this revision that stay in the cluster, except for Jobs and Pods. */
+  readonly lastingHooks: readonly KubeObject[];
 }
 
 export interface Application {
@@ -58,6 +63,10 @@ export interface Application {
   readonly tools: Tools;
   /** The pending Helm revisions that this process is watching, keyed by the name of their release record. */
   readonly pendingRevisions: Map<string, PendingWatch>;
+  /** The release that a rollback undoes, keyed by the rollback's own digest. */
+  readonly undoneReleases: Map<string, UndoneRelease>;
+  /** The objects that a Helm rollback restores, keyed by the number of their revision. */
+  readonly correctedRevisions: Map<number, readonly KubeObject[]>;
   /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */
   findNamespace(deployment: string): Promise<string | null>;
   /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
@@ -193,8 +202,11 @@ export const createApplication = ({
     );
     if (!objects.ok) return objects;
     const rollbackHooks = await readRollbackHooks(reader, release.value);
-    const configHooks = await readConfigHooks(reader, release.value);
-    const installedRevision = { release: release.value, objects: objects.value, rollbackHooks, configHooks };
+    const hooks = await readUpgradeHooks(reader, release.value);
+    const installedRevision = {
+      ...{ release: release.value, objects: objects.value, rollbackHooks },
+      ...{ configHooks: listConfigHooks(hooks), lastingHooks: listLastingHooks(hooks) },
+    };
     revisions.set(number, installedRevision);
     return ok(installedRevision);
   };
@@ -207,6 +219,8 @@ export const createApplication = ({
     secrets,
     tools,
     pendingRevisions,
+    undoneReleases: new Map(),
+    correctedRevisions: new Map(),
     findNamespace: findDeploymentNamespace,
     getHelmClient,
     loadSource: getSource,

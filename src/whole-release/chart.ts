@@ -11,7 +11,6 @@ import { listWorkloadImages } from './objects/workloads.ts';
 import {
   computeReleaseDigest,
   concatResultLists,
-  listConfigHooks,
   parseManifestAndRegisterSecrets,
   type ReleaseSource,
   type RenderedChart,
@@ -67,9 +66,12 @@ const parseReleaseHooks = async (
   );
 };
 
-export const readConfigHooks = async (reader: SourceReader, release: HelmRelease): Promise<readonly KubeObject[]> => {
+export const readUpgradeHooks = async (
+  reader: SourceReader,
+  release: HelmRelease,
+): Promise<readonly SourceMigration[]> => {
   const hooks = await parseReleaseHooks(reader, { release, isInstall: false, skipsHooks: false, generated: [] });
-  return hooks.ok ? listConfigHooks(hooks.value) : [];
+  return hooks.ok ? hooks.value : [];
 };
 
 /** A rollback hook that cannot be parsed is skipped here, because Helm reports it when it runs the hook. */

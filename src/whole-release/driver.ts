@@ -1,7 +1,7 @@
 // Runs the tasks of a release with the `helm`, `apply` or `migrations` input, such as a migration or the Helm upgrade.
 // The rollout's reconcile loop calls this code and saves the progress.
 import { hasHashedEnvValues, withEnvValuesRestored } from '../kube/objects/env-digests.ts';
-import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT, type KubeObject } from '../kube/objects/objects.ts';
 import { type ApplicationProgress, type ApplicationStep, NO_APPLICATION_PROGRESS } from '../model/application.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
@@ -9,10 +9,11 @@ import type { Rollout } from '../model/rollout.ts';
 import type { WriteOutcome } from '../model/rollout-events.ts';
 import type { ApplicationDriver } from '../ports/application.ts';
 import { asRecord, toCanonicalJson } from '../util/shape.ts';
-import type { Json } from '../util/units.ts';
+import { type Json, ok } from '../util/units.ts';
 import type { Application } from './application.ts';
 import { getWorkloadPodTemplate } from './objects/workloads.ts';
 import { buildStartMigrationTaskKey } from './tasks/migrations.ts';
+import { loadNextVersion } from './tasks/next-version.ts';
 import {
   describeMissingChartOrManifests,
   findHelmClientForPlannedRelease,
@@ -20,7 +21,14 @@ import {
   loadReleaseObjects,
 } from './tasks/release-files.ts';
 import { listTasksForReleasePhase } from './tasks/steps.ts';
-import { runTasksUntilBlocked, type Task, type TaskContext, type TaskRunResult } from './tasks/task.ts';
+import {
+  readLiveObject,
+  runTasksUntilBlocked,
+  type Task,
+  type TaskContext,
+  type TaskInput,
+  type TaskRunResult,
+} from './tasks/task.ts';
 
 const MAX_LISTED_TASKS = 20;
 
@@ -65,6 +73,14 @@ const convertTaskResultToWriteOutcome = (
   return { kind: 'refused', code: reason.code, reason: reason.text, final: true };
 };
 
+/** Loads the objects whose pod templates have the `env` values for which the saved state has only digests. */
+const loadTemplateSources = async (context: TaskContext): Promise<TaskInput<readonly (KubeObject | null)[]>> => {
+  if (context.plan.undoes === undefined) return loadReleaseObjects(context);
+  const stable = await readLiveObject(context, context.stable);
+  const restored = stable.ok ? await loadNextVersion(context, context.stable, stable.value) : stable;
+  return restored.ok ? ok([restored.value]) : restored;
+};
+
 export const createApplicationDriver = (application: Application): ApplicationDriver => {
   const buildTaskContext = (
     { plan: rollout }: Rollout,
@@ -97,7 +113,7 @@ export const createApplicationDriver = (application: Application): ApplicationDr
       const context = buildTaskContext(rollout, () => undefined);
       const savedTemplate = rollout.plan.target.template;
       if (context === null || !hasHashedEnvValues(savedTemplate)) return null;
-      const objects = await loadReleaseObjects(context);
+      const objects = await loadTemplateSources(context);
       if (!objects.ok) return null;
       const template = withEnvValuesRestored(
         asRecord(savedTemplate),

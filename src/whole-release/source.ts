@@ -12,7 +12,7 @@ import { type JobHook, listJobHooks, readHookDeleteResults } from './annotated-j
 import type { HelmRelease } from './helm/release.ts';
 import { getObjectAnnotation } from './objects/apply.ts';
 import { readManifestObjects } from './objects/convert.ts';
-import { isJobKind, matchImagesByRepository, withWorkloadImages } from './objects/workloads.ts';
+import { isJobKind, isJobOrPod, matchImagesByRepository, withWorkloadImages } from './objects/workloads.ts';
 import type { SourceReader } from './source-reader.ts';
 
 /** A migration together with its Kubernetes object. */
@@ -70,12 +70,16 @@ export const listManifestObjects = ({
   ...migrations.filter(({ origin }) => origin === 'release').map(({ object }) => object),
 ];
 
-/** Lists the ConfigMaps and Secrets that are pre-upgrade hooks and stay afterwards, so that the app can read them too. */
-export const listConfigHooks = (hooks: readonly SourceMigration[] = []): readonly KubeObject[] =>
+/** Lists the pre-upgrade hooks that stay afterwards, so that the app can use them too. */
+export const listLastingHooks = (hooks: readonly SourceMigration[]): readonly KubeObject[] =>
   hooks
-    .filter(({ when, deleteOn }) => when === 'before' && !deleteOn.includes('succeeded'))
-    .map(({ object }) => object)
-    .filter(({ apiVersion, kind }) => apiVersion === 'v1' && (kind === 'ConfigMap' || kind === 'Secret'));
+    .filter(({ object, when, deleteOn }) => when === 'before' && !deleteOn.includes('succeeded') && !isJobOrPod(object))
+    .map(({ object }) => object);
+
+export const listConfigHooks = (hooks: readonly SourceMigration[] = []): readonly KubeObject[] =>
+  listLastingHooks(hooks).filter(
+    ({ apiVersion, kind }) => apiVersion === 'v1' && (kind === 'ConfigMap' || kind === 'Secret'),
+  );
 
 /** Turns all of a chart's hooks into migrations, so that the action runs them and Helm runs none. */
 export const withHooksAsMigrations = <Input extends ReleaseSource>(source: Input): Input => {

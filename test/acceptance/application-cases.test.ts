@@ -40,14 +40,13 @@ describe.concurrent.each(WHOLE_RELEASE_MODES)('a whole release with %s', (mode) 
       const rollback = await shop.deploy(GOOD_IMAGE, { command: 'rollback', image: '' });
       expectStatus(rollback, 'promoted', 'completed', 0);
       expectFinding(rollback, 'rollback-incomplete', 'warning', 'Job migrate');
-      if (mode === 'apply') expectFinding(rollback, 'rollback-incomplete', 'warning', 'Secret mail');
       expect([shop.versions(), shop.app.migrations]).toEqual([OLD_VERSIONS, [GOOD_IMAGE]]);
       expectWholeReleaseCleanedUp(shop);
     }));
 });
 
 describe.concurrent.each(['apply', 'helm'] as const)('config and worker changes with %s', (mode) => {
-  test('a bad canary reads copies of the config, and its migration and new objects survive the rollback', () =>
+  test('a bad canary reads copies of the config, and only its migration survives the rollback', () =>
     inWholeReleaseShop(mode, async (shop) => {
       shop.app.edit = (objects) => [
         serviceAccount,
@@ -68,8 +67,7 @@ describe.concurrent.each(['apply', 'helm'] as const)('config and worker changes 
       expect(versionsDuringCanary).toEqual(['1.5.0-bad50', '1.4.1']);
       expect(shop.versions()).toEqual(OLD_VERSIONS);
       expect(release.result.warnings.filter((text) => text.includes('Job migrate'))).toHaveLength(1);
-      expect(shop.cluster.get('v1', 'ServiceAccount', 'shop', 'web')).not.toBeNull();
-      expect(release.summary).toContain('kubectl delete --namespace shop serviceaccount/web');
+      expect(shop.cluster.get('v1', 'ServiceAccount', 'shop', 'web')).toBeNull();
       expect(shop.app.helm?.history.length ?? 1).toBe(1);
       expectWholeReleaseCleanedUp(shop);
     }));

@@ -100,15 +100,15 @@ describe('findings of a release with `helm`', () => {
 });
 
 describe('findings of a release with `apply`', () => {
-  test('warns that a new ConfigMap stays if the migration of a release without a canary fails', () =>
+  test('warns that a new Secret stays if the migration of a release without a canary fails', () =>
     inWholeReleaseShop('apply', async (shop) => {
       const containers = [{ name: 'migrate', image: `${GOOD_IMAGE}-broken-migration` }];
       const failing = { spec: { template: { spec: { containers } } } };
       shop.app.edit = (objects) => [
         ...objects.map((object) => (object.kind === 'Job' ? (withMergePatch(object, failing) as KubeObject) : object)),
-        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'features', namespace: 'shop' } },
+        { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'features', namespace: 'shop' } },
       ];
 
-      expectFinding(await shop.deploy(STABLE_IMAGE), 'application-left-over', 'warning', 'ConfigMap features');
+      expectFinding(await shop.deploy(STABLE_IMAGE), 'application-left-over', 'warning', 'Secret features');
     }));
 });

@@ -8,7 +8,7 @@ import {
   buildRouteManifest,
   buildServiceManifest,
 } from '../sandbox/manifests.ts';
-import { expectFinding } from './findings.ts';
+import { expectFinding, listFindingRuleIds } from './findings.ts';
 import { listLiveAppPods } from './lifecycle.ts';
 import { expectStatus, runCommandJob } from './rollout-control.ts';
 import { expectRejected } from './shop.ts';
@@ -145,15 +145,20 @@ test('a rollback is rejected if the earlier build of a moving tag is not on reco
   });
 });
 
-test('`helm rollback` gives an autoscaled Deployment its size back', () =>
-  inTeam({ tool: 'helm', inputs, installed: buildAutoscaled('web', '1', 2) }, async (team) => {
-    await team.deploy(buildAutoscaled('web', '2', 2));
-    await scaleDeployment(team, 'web', 6);
-    const rollback = await team.deploy(buildAutoscaled('web', '2', 2), { command: 'rollback' });
+test.each([true, false])(
+  '`helm rollback` leaves an autoscaled Deployment its size. With a rollback record: %s',
+  (hasRecord) =>
+    inTeam({ tool: 'helm', inputs, installed: buildAutoscaled('web', '1', 2) }, async (team) => {
+      await team.deploy(buildAutoscaled('web', '2', 2));
+      await scaleDeployment(team, 'web', 6);
+      for (const { metadata } of hasRecord ? [] : team.cluster.list('v1', 'ConfigMap', 'shop'))
+        if (metadata.name.startsWith('web-rollback-')) team.cluster.delete('v1', 'ConfigMap', 'shop', metadata.name);
+      const rollback = await team.deploy(buildAutoscaled('web', '2', 2), { command: 'rollback' });
 
-    expectFinding(rollback, 'rollback-resets-replicas', 'warning');
-    expect([readReplicas(team, 'web'), ...team.readTags('web')]).toEqual([6, '1']);
-  }));
+      expect(listFindingRuleIds(rollback).includes('rollback-resets-replicas')).toBe(!hasRecord);
+      expect([readReplicas(team, 'web'), ...team.readTags('web')]).toEqual([6, '1']);
+    }),
+);
 
 test('with the route in the chart, no user returns to the version that a fast rollback has left', () =>
   inTeam({ tool: 'helm', inputs, installed: buildRoutedService('web', '1') }, async (team) => {

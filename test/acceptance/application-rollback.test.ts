@@ -1,5 +1,6 @@
 // Tests that `command: rollback` undoes a release made with `apply`, or fails.
 import { expect, test } from 'vitest';
+import { MAIL_KEY } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { buildHookJobManifest, buildRoutedService } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
@@ -44,16 +45,14 @@ const deployThenChangeOnly = async (shop: WholeReleaseShop, kind: string, data: 
   expectStatus(await shop.deploy(GOOD_IMAGE), 'promoted', 'completed', 0);
 };
 
-test('rejects the rollback of a release that changed only a Secret, and restarts nothing', () =>
+test('rolls back a release that changed only a Secret, with a canary', () =>
   inWholeReleaseShop('apply', async (shop) => {
     await deployThenChangeOnly(shop, 'Secret', { KEY: btoa('a-rotated-key') });
-    const stable = structuredClone(shop.object('Deployment', 'checkout').spec);
     const rollback = await rollBack(shop);
 
-    expectStatus(rollback, 'rejected', 'nothing-to-roll-back', 1);
-    expectFinding(rollback, 'rollback-restores-nothing', 'error');
-    expectFinding(rollback, 'rollback-incomplete', 'warning', 'Secret mail');
-    expect(shop.object('Deployment', 'checkout').spec).toEqual(stable);
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(rollback.result.steps).not.toEqual([]);
+    expect(shop.cluster.get('v1', 'Secret', 'shop', 'mail')?.['data']).toEqual({ KEY: btoa(`${MAIL_KEY}1.4.2`) });
   }));
 
 test('rolls back a release that changed only a ConfigMap, without a warning about stable', () =>
@@ -85,14 +84,14 @@ test('rolls back a release whose failed `PostSync` Job a second run has fixed', 
     expect(team.readTags('web')).toEqual(['1']);
   }));
 
-test('the next release removes a variable that a rollback restored from the ReplicaSet alone', () => {
-  const others = buildRoutedService('web', '1', { container: { env: [{ name: 'SKIP_AUTH', value: 'true' }] } });
-  return inTeam({ tool: 'apply', inputs: WEB, installed: [], others }, async (team) => {
-    await team.deploy(buildRoutedService('web', '2'));
-    expectStatus(await team.release({ command: 'rollback' }), 'promoted', 'completed', 0);
-    expect(JSON.stringify(team.object('Deployment', 'web').spec)).toContain('SKIP_AUTH');
+test('rolls back a stable that had no last-applied configuration, and leaves it without one', () =>
+  inTeam({ tool: 'apply', inputs: WEB, installed: [], others: buildRoutedService('web', '1') }, async (team) => {
+    const spec = structuredClone(team.object('Deployment', 'web').spec);
+    await team.deploy(buildRoutedService('web', '2', { container: { env: [{ name: 'SKIP_AUTH', value: 'true' }] } }));
 
-    expectStatus(await team.deploy(buildRoutedService('web', '3')), 'promoted', 'completed', 0);
-    expect(JSON.stringify(team.object('Deployment', 'web').spec)).not.toContain('SKIP_AUTH');
-  });
-});
+    expectStatus(await team.release({ command: 'rollback' }), 'promoted', 'completed', 0);
+    expect(team.object('Deployment', 'web').spec).toEqual(spec);
+    expect(Object.keys(team.object('Deployment', 'web').metadata.annotations ?? {}).join()).not.toContain(
+      'last-applied',
+    );
+  }));

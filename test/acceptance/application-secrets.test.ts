@@ -71,33 +71,30 @@ test(
   }),
 );
 
-test('encrypts the ConfigMap content that a release replaced, and `command: rollback` restores it', () =>
+test('keeps the ConfigMap content that a release replaced only in Secrets, and `command: rollback` restores it', () =>
   inWholeReleaseShop('apply', async (shop) => {
     await shop.deploy(GOOD_IMAGE, shop.app.inputs(GOOD_IMAGE, PASSWORD));
     await shop.deploy(`${GOOD_IMAGE}-next`);
-    expect(
-      Object.keys(shop.object('ConfigMap', 'settings').metadata.annotations ?? {}).filter((key) =>
-        key.includes('previous'),
-      ),
-    ).toEqual(['canary-rollout.github.io/previous-encrypted']);
+    const configMaps = shop.cluster.list('v1', 'ConfigMap', 'shop');
+    expect(configMaps.filter((configMap) => 'binaryData' in configMap)).toEqual([]);
+    expect(JSON.stringify(configMaps)).not.toContain(PASSWORD);
 
     expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'rollback' }), 'promoted', 'completed', 0);
     expect(readSettingsVersion(shop)).toBe(PASSWORD);
   }));
 
-test('warns if it cannot access the rollback key, and `command: rollback` still works', () =>
+test('warns if it cannot create Secrets for the rollback record, and `command: rollback` still works', () =>
   inWholeReleaseShop('apply', async (shop) => {
     shop.cluster.faults.push({
-      matches: ({ name }) => name === 'checkout-rollback-key',
+      matches: ({ resource }) => resource === 'secrets',
       answer: { kind: 'status', code: 403, reason: 'Forbidden', message: 'forbidden' },
     });
+    shop.app.edit = (objects) => objects.filter(({ kind }) => kind !== 'Secret');
     const release = await shop.deploy(GOOD_IMAGE);
     expectStatus(release, 'promoted', 'completed', 0);
-    expect(release.result.warnings.filter((text) => text.includes('canary-rollout.github.io/previous'))).toHaveLength(
-      1,
-    );
+    expect(release.result.warnings.filter((text) => text.includes('`create` on Secrets'))).toHaveLength(1);
 
-    await shop.deploy(GOOD_IMAGE, { command: 'rollback' });
+    expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'rollback' }), 'promoted', 'completed', 0);
     expect(readSettingsVersion(shop)).toBe('1.4.1');
   }));
 

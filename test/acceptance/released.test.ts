@@ -44,20 +44,22 @@ const expectEndedOnImage = async (shop: Shop, image: string): Promise<void> => {
 
 const runSweep = (shop: Shop): Promise<ReleaseRun> => runCommandJob(shop, 'sweep', { deployment: '' });
 
-test.each(['8f64e29', 'bbafa646'])('resumes and promotes a rollout with a preset that version %s paused', (version) =>
-  inRestoredSnapshot(version, 'preset-paused-at-20', async (shop) => {
-    const resumed = await runCommandJob(shop, 'resume');
+test.each(['8f64e29', 'bbafa646', 'db1b7385'])(
+  'resumes and promotes a rollout with a preset that version %s paused',
+  (version) =>
+    inRestoredSnapshot(version, 'preset-paused-at-20', async (shop) => {
+      const resumed = await runCommandJob(shop, 'resume');
 
-    expectStatus(resumed, 'promoted', 'completed', 0);
-    expect(resumed.result.steps.at(-1)?.metrics).toMatchObject([
-      { name: 'http: failures', verdict: 'pass' },
-      { name: 'http: latency', verdict: 'pass' },
-    ]);
-    await expectEndedOnImage(shop, GOOD_IMAGE);
-  })(),
+      expectStatus(resumed, 'promoted', 'completed', 0);
+      expect(resumed.result.steps.at(-1)?.metrics).toMatchObject([
+        { name: 'http: failures', verdict: 'pass' },
+        { name: 'http: latency', verdict: 'pass' },
+      ]);
+      await expectEndedOnImage(shop, GOOD_IMAGE);
+    })(),
 );
 
-describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])(
+describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646', 'db1b7385'])(
   'a rollout that version %s left in progress',
   (version) => {
     const inSnapshot = (name: string, body: (shop: Shop) => Promise<void>) => inRestoredSnapshot(version, name, body);

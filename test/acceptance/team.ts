@@ -128,3 +128,17 @@ export const expectTeamCleanedUp = (team: Team): void => {
     /(^| on )(Pod|ReplicaSet) /.test(text) || KEPT_ANNOTATIONS.some((key) => text.startsWith(key));
   expect(team.listLeftovers().filter((text) => !isKept(text))).toEqual([]);
 };
+
+/** Changes a live object as `kubectl edit` does. */
+export const editObject = ({ cluster }: Team, live: KubeObject, edit: (object: KubeObject) => void): void => {
+  const object = structuredClone(live);
+  edit(object);
+  cluster.apply([object]);
+};
+
+export const listObjectNames = ({ cluster }: Team, apiVersion: string, kind: string): readonly string[] =>
+  cluster
+    .list(apiVersion, kind, 'shop')
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map(({ metadata }) => metadata.name)
+    .sort();

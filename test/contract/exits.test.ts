@@ -106,7 +106,7 @@ type IdentifierField =
   | ('route' | 'routeLabels' | 'routes' | 'rule' | 'runUrl' | 'server' | 'service' | 'services')
   | ('source' | 'state' | 'statusLabel' | 'step' | 'targetPort' | 'template' | 'told' | 'trigger')
   | ('uid' | 'undoes' | 'unit' | 'url' | 'value' | 'version' | 'watchdogRole' | 'where')
-  | 'workflow';
+  | ('earlierRecords' | 'workflow');
 
 // The compiler checks this test. If it names a field, add that field to `TEXT_FIELDS` or to `IdentifierField`.
 test('every string in an outcome or a saved state is a text or an identifier, and no enum is masked', () => {

@@ -13,7 +13,8 @@ export interface MockHelmRevision {
   status: string;
   description: string;
   readonly config: Readonly<Record<string, string>>;
-  readonly objects: readonly KubeObject[];
+  objects: readonly KubeObject[];
+  readonly updated?: string;
 }
 
 export interface MockHelm {
@@ -94,12 +95,15 @@ const saveRevisionSecret = (cluster: SandboxCluster, revision: MockHelmRevision)
   runWithoutOwner(() => cluster.apply([{ apiVersion: 'v1', kind: 'Secret', metadata, data: { release } }]));
 };
 
-/** Reads a revision's status back from its Secret, which is the source of truth and may have been edited. */
+/** Reads a revision's status and manifest back from its Secret, which is the source of truth and may have been edited. */
 const syncRevisionFromSecret = (cluster: SandboxCluster, revision: MockHelmRevision): void => {
   const record = cluster.get('v1', 'Secret', NAMESPACE, `${HELM_SECRET_PREFIX}${revision.revision}`);
   if (record === null) return;
   const { release } = record['data'] as { release: string };
-  Object.assign(revision, JSON.parse(gunzipSync(Buffer.from(atob(release), 'base64')).toString()).info);
+  const { info, manifest } = JSON.parse(gunzipSync(Buffer.from(atob(release), 'base64')).toString());
+  Object.assign(revision, info);
+  if (manifest !== JSON.parse(formatRelease(revision)).manifest)
+    revision.objects = [...parseManifest(manifest), ...revision.objects.filter(getHookEvents)];
 };
 
 /** Returns the values of the named flags. The action always passes a flag as a single `--name=value` argument. */
@@ -119,6 +123,7 @@ export const createMockHelm = (
     status: 'deployed',
     description: 'Install complete',
     config: values,
+    updated: new Date().toISOString(),
     objects: chart(values),
   };
   const history: MockHelmRevision[] = [firstRevision];
@@ -130,7 +135,7 @@ export const createMockHelm = (
     next: Omit<MockHelmRevision, 'revision'>,
     old: MockHelmRevision | undefined,
   ): Promise<MockHelmRevision> => {
-    const added = { ...next, revision: history.length + 1 };
+    const added = { ...next, revision: history.length + 1, updated: new Date().toISOString() };
     history.push(added);
     saveRevisionSecret(cluster, added);
     replaceObjects(cluster, old?.objects ?? [], added.objects);
@@ -182,7 +187,9 @@ export const createMockHelm = (
     if (verb === 'install') return { stdout: '{}' };
     if (verb === 'history')
       return {
-        stdout: JSON.stringify(history.map(({ revision, status, description }) => ({ revision, status, description }))),
+        stdout: JSON.stringify(
+          history.map(({ revision, status, description, updated }) => ({ revision, status, description, updated })),
+        ),
       };
     const requestedRevision = history[Number(verb === 'status' ? getFlagValues(args, '--revision')[0] : operand) - 1];
     if (requestedRevision === undefined) return { error: 'release: not found' };

@@ -151,10 +151,14 @@ export const APPLICATION_CATALOG = {
   ),
   'rollback-restores-nothing': defineErrorRule(
     'nothing-to-roll-back',
-    'The last release changed only what a rollback cannot undo, such as a Secret or a new object. Release the earlier commit with `command: run`.',
+    'The last release changed only what a rollback does not undo, such as the size of a volume claim. Release the earlier commit with `command: run`.',
+  ),
+  'rollback-secret-unknown': defineErrorRule(
+    'nothing-to-roll-back',
+    'The last release changed or deleted a Secret that the earlier version reads, and its rollback record is gone. Release the earlier commit, or restore the Secret by hand and allow it.',
   ),
   'rollback-incomplete': defineWarningRule(
     'nothing-to-roll-back',
-    'A rollback does not undo migrations, and keeps objects that may hold data. With `apply` it also keeps Secrets and new objects, and does not restore pruned objects. Undo these by hand if needed.',
+    'A rollback does not undo migrations, and keeps data and objects that are in use. Undo these by hand if needed. If the earlier content of an object is not on record, the rollback ends as `halted`.',
   ),
 } satisfies Record<string, FindingDefinition>;

@@ -8,10 +8,14 @@ import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
 import type { KubeObject } from './objects.ts';
 
 export const LAST_RELEASE_ANNOTATION = `${ANNOTATION_PREFIX}last-release`;
+/** This annotation on stable describes the last release that was made with `helm`, `apply` or `followers`. */
+export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 
 export interface LastRelease extends RunAttempt {
   /** True if the last release was made by `command: rollback`. */
   readonly isRollback?: true;
+  /** When a release of only the pod template was promoted on top of a Helm chart or a whole release. */
+  readonly templateOnlyAt?: number;
   /** The ReplicaSets of a later promotion that was undone. `command: rollback` never returns to these ReplicaSets. */
   readonly abandoned?: readonly string[];
   /** The service's warm-up and routed share, from the latest release that measured them. */
@@ -33,8 +37,10 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
   const fields = parseJsonObject(object?.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '');
   const abandoned = asArray(fields['abandoned']).filter((name) => typeof name === 'string');
   const profile = serviceProfileSchema.safeParse(fields['profile']);
+  const templateOnlyAt = asCount(fields['templateOnlyAt']);
   return {
     ...parseRunAttempt(fields),
+    ...(templateOnlyAt !== null && { templateOnlyAt }),
     ...(profile.success && { profile: profile.data }),
     ...(fields['isRollback'] === true && { isRollback: true }),
     ...(abandoned.length > 0 && { abandoned }),

@@ -4,6 +4,7 @@ import {
   LAST_RELEASE_ANNOTATION,
   type LastRelease,
   parseLastReleaseAnnotation,
+  RELEASE_RECORD_ANNOTATION,
 } from '../../kube/objects/last-release.ts';
 import {
   getCachedObject,
@@ -35,19 +36,27 @@ export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Prom
 export const isRollbackRelease = ({ template, manifest }: Target): boolean =>
   template !== null && manifest === undefined;
 
+const belongsToWholeRelease = ({ metadata: { annotations = {} } }: KubeObject): boolean =>
+  RELEASE_RECORD_ANNOTATION in annotations || 'meta.helm.sh/release-name' in annotations;
+
 /** Builds the new value of the `last-release` annotation, or returns null if it must not change. */
 const buildLastReleaseRecord = (
-  { workload }: ReconcileContext,
+  { workload, clock }: ReconcileContext,
   rollout: Rollout,
   cache: ObjectCache,
-  previous: LastRelease,
+  stable: KubeObject,
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
+  const previous = parseLastReleaseAnnotation(stable);
   if (!rollout.undoes) {
     const profile = { ...previous.profile, ...rollout.profile };
+    const isTemplateOnly = target.application === undefined && belongsToWholeRelease(stable);
+    // A re-run of a rollback that is incomplete must complete it.
+    const isRollback = isRollbackRelease(target) && rollout.application?.failure === undefined;
     return {
       ...pickWorkflowRunAttemptFields(run),
-      ...(isRollbackRelease(target) && { isRollback: true }),
+      ...(isRollback && { isRollback }),
+      ...(isTemplateOnly && { templateOnlyAt: Math.round(clock.now()) }),
       ...(Object.keys(profile).length > 0 && { profile }),
     };
   }
@@ -81,7 +90,7 @@ export const withLastReleaseAnnotation = (
   const ref = context.workload.getStableRef(namespace, deployment);
   const stable = getCachedObject(cache, ref);
   if (rollout.phase !== 'promoting' || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
-  const record = buildLastReleaseRecord(context, rollout, cache, parseLastReleaseAnnotation(stable));
+  const record = buildLastReleaseRecord(context, rollout, cache, stable);
   if (record === null || !Array.isArray(request.body)) return request;
   return { ...request, body: [...request.body, ...buildLastReleaseOperations(stable, record)] };
 };

@@ -1,5 +1,6 @@
 // Parses `helm history` to find which revisions were live, and which one a rollback should restore.
 import { asCount, asString, type UnknownRecord } from '../../util/shape.ts';
+import type { Ms } from '../../util/units.ts';
 
 export interface HelmRevision {
   readonly number: number;
@@ -8,6 +9,10 @@ export interface HelmRevision {
   readonly restores: number | null;
   /** True if Helm completed this revision. */
   readonly wasLive: boolean;
+  /** True for a rollback, also for one that failed and whose description no longer names its revision. */
+  readonly isRollback: boolean;
+  /** When Helm began the revision, by the clock of its machine. NaN if unknown. */
+  readonly updatedAt: Ms;
 }
 
 /**
@@ -20,8 +25,12 @@ const NEVER_COMPLETED_DESCRIPTION =
 export const parseHelmRevision = (entry: UnknownRecord): HelmRevision => {
   const status = asString(entry['status']) ?? '';
   const description = asString(entry['description']) ?? '';
+  const number = asCount(entry['revision']) ?? 0;
   return {
-    number: asCount(entry['revision']) ?? 0,
+    number,
+    // A rollback that fails to wait is described as `Release "NAME" failed`, like a first install.
+    isRollback: /^Rollback /.test(description) || (number > 1 && /^Release ".*" failed/.test(description)),
+    updatedAt: Date.parse(asString(entry['updated']) ?? ''),
     status,
     restores: Number(/^Rollback to (\d+)$/.exec(description)?.[1]) || null,
     wasLive: status === 'deployed' || (status === 'superseded' && !NEVER_COMPLETED_DESCRIPTION.test(description)),
@@ -32,19 +41,17 @@ export const isRevisionPending = (revision: Pick<HelmRevision, 'status'> | undef
   revision?.status.startsWith('pending') === true;
 
 /** Follows a chain of rollbacks to the install or upgrade that produced a revision's content. */
-const traceRollbacksToOriginalRevision = (history: readonly HelmRevision[], revision: HelmRevision): number => {
-  const { restores, number } = revision;
-  if (restores === null || restores >= number) return number;
-  const restoredRevision = history.find((candidate) => candidate.number === restores);
-  return restoredRevision === undefined ? restores : traceRollbacksToOriginalRevision(history, restoredRevision);
+const findOrigin = (history: readonly HelmRevision[], number: number): number => {
+  const restores = history.find((revision) => revision.number === number)?.restores ?? null;
+  return restores === null || restores >= number ? number : findOrigin(history, restores);
 };
 
-/** Finds the most recent Helm revision that was live and whose content differs from the latest revision. */
-export const findHelmRollbackTarget = (history: readonly HelmRevision[]): HelmRevision | undefined => {
-  const latest = history.at(-1);
-  if (latest === undefined) return undefined;
-  const currentOrigin = traceRollbacksToOriginalRevision(history, latest);
-  return history.findLast(
-    (revision) => revision.wasLive && traceRollbacksToOriginalRevision(history, revision) !== currentOrigin,
-  );
-};
+export const haveSameOrigin = (history: readonly HelmRevision[], a: number, b: number): boolean =>
+  findOrigin(history, a) === findOrigin(history, b);
+
+/** Finds the most recent revision that was live, and whose content differs from that of `current`. */
+export const findEarlierLiveRevision = (
+  history: readonly HelmRevision[],
+  current: HelmRevision,
+): HelmRevision | undefined =>
+  history.findLast(({ number, wasLive }) => wasLive && !haveSameOrigin(history, number, current.number));

@@ -1,4 +1,4 @@
-// Reads a revision directly from Helm's storage, and marks an interrupted revision as failed, for which Helm has no
+// Reads a revision directly from Helm's storage, and makes the two edits for which Helm has no
 // command. The format is the same in Helm 3 and 4 (pkg/storage/driver/{secrets,cfgmaps,util}.go).
 import { gunzipSync, gzipSync } from 'node:zlib';
 import {
@@ -10,7 +10,7 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
-import { asArray, asRecord, asString, parseJsonObject } from '../../util/shape.ts';
+import { asArray, asRecord, asString, parseJson, parseJsonObject } from '../../util/shape.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import { type HelmRevision, parseHelmRevision } from './history.ts';
 
@@ -80,26 +80,36 @@ export const readStoredHelmRevision = async (
   return configMap.kind === 'ok' ? configMap : secret;
 };
 
-/**
- * Builds the request that marks a stored Helm revision as failed. The revision's JSON is edited as text, because
- * parsing it would round large numbers in the values. Replacing the first `status` and `description` is safe, because
- * they belong to `info`, which comes first in the JSON.
- */
-export const buildMarkRevisionFailedRequest = (
-  { ref, object, json }: StoredRevision,
-  release: string,
-): WriteRequest => {
-  const description = JSON.stringify(`Upgrade "${release}" failed: the process that ran Helm was killed`);
-  const failedJson = json
-    .replace(/"status":"pending-[a-z]+"/, '"status":"failed"')
-    .replace(/"description":"(?:[^"\\]|\\.)*"/, `"description":${description}`);
-  const base64Gzip = gzipSync(failedJson).toString('base64');
+const buildUpdateRevisionRequest = ({ ref, object }: StoredRevision, json: string, status?: string): WriteRequest => {
+  const base64Gzip = gzipSync(json).toString('base64');
   const body = {
     ...object,
-    metadata: { ...object.metadata, labels: { ...object.metadata.labels, status: 'failed' } },
+    metadata: { ...object.metadata, labels: { ...object.metadata.labels, ...(status && { status }) } },
     data: { release: ref.kind === SECRET.kind ? Buffer.from(base64Gzip).toString('base64') : base64Gzip },
   };
   // `update` is used because Helm's own RBAC permissions include it, but may not include `patch`. The resourceVersion
   // prevents overwriting a concurrent change.
   return { verb: 'update', ref, manager: 'Helm', contentType: 'application/json', body: body as unknown as Json };
+};
+
+/**
+ * Builds the request that marks a stored Helm revision as failed. The revision's JSON is edited as text, because
+ * parsing it would round large numbers in the values. Replacing the first `status` and `description` is safe, because
+ * they belong to `info`, which comes first in the JSON.
+ */
+export const buildMarkRevisionFailedRequest = (revision: StoredRevision, release: string): WriteRequest => {
+  const operation = revision.isRollback ? 'Rollback' : 'Upgrade';
+  const description = JSON.stringify(`${operation} "${release}" failed: the process that ran Helm was killed`);
+  const failedJson = revision.json
+    .replace(/"status":"pending-[a-z]+"/, '"status":"failed"')
+    .replace(/"description":"(?:[^"\\]|\\.)*"/, `"description":${description}`);
+  return buildUpdateRevisionRequest(revision, failedJson, 'failed');
+};
+
+/** Builds the request that gives a stored revision another manifest. Its hooks have the same key, and stay as they are. */
+export const buildReplaceManifestRequest = (revision: StoredRevision, manifest: string): WriteRequest => {
+  const json = revision.json.replace(/(?<="manifest":)"[^"\\]*(?:\\.[^"\\]*)*"/g, (text) =>
+    parseJson(text) === revision.manifests[0] ? JSON.stringify(manifest) : text,
+  );
+  return buildUpdateRevisionRequest(revision, json);
 };

@@ -46,6 +46,25 @@ export const withLastAppliedAnnotation = (desired: KubeObject): KubeObject => {
   });
 };
 
+/**
+ * Sets or removes the `created-by` annotation. It is also part of the last-applied configuration, so that a later
+ * `kubectl apply` of the team's own manifest removes it.
+ */
+export const withCreatedByAnnotation = (object: KubeObject, rolloutId: string | null): KubeObject => {
+  const annotate = (version: KubeObject): KubeObject =>
+    rolloutId === null
+      ? withoutAnnotationKeys(version, [CREATED_BY_ANNOTATION])
+      : withAddedAnnotations(version, { [CREATED_BY_ANNOTATION]: rolloutId });
+  const lastApplied = readLastAppliedConfig(object);
+  if (lastApplied === null) return annotate(object);
+  const text = getObjectAnnotation(withLastAppliedAnnotation(annotate(lastApplied)), LAST_APPLIED_ANNOTATION) ?? '';
+  return withAddedAnnotations(annotate(object), { [LAST_APPLIED_ANNOTATION]: text });
+};
+
+/** Returns the id of the rollout that created an object, unless a promotion or `kubectl apply` has adopted it since. */
+export const readCreatingRolloutId = (live: KubeObject): string | undefined =>
+  getObjectAnnotation(readLastAppliedConfig(live) ?? live, CREATED_BY_ANNOTATION);
+
 /** Returns the object as it would be after `kubectl apply`, before the API server fills in defaults. */
 export const simulateKubectlApply = (desired: KubeObject, live: KubeObject): KubeObject => {
   const lastApplied = readLastAppliedConfig(live);

@@ -21,13 +21,18 @@ const isBuiltInKind = (object: KubeObject): boolean =>
     getApiGroup(object),
   );
 
-interface MergePosition {
+export interface MergePosition {
   /** The object's kind if its lists are merged by key, and otherwise null. */
   readonly kind: string | null;
   readonly path: readonly string[];
 }
 
-const findPatchMergeKey = ({ kind, path }: MergePosition): string | undefined => {
+export const getRootMergePosition = (object: KubeObject): MergePosition => ({
+  kind: isBuiltInKind(object) ? object.kind : null,
+  path: [],
+});
+
+export const findPatchMergeKey = ({ kind, path }: MergePosition): string | undefined => {
   if (kind === null) return undefined;
   if (path.at(-1) !== 'ports') return MERGE_KEYS.get(path.at(-1) ?? '');
   if (kind === 'Service') return 'port';
@@ -38,7 +43,7 @@ const findPatchMergeKey = ({ kind, path }: MergePosition): string | undefined =>
  * Indexes a list's items by their merge key. A key can repeat, for example if one port is listed for both TCP and UDP,
  * so a repeated key gets a suffix and no item is lost.
  */
-const indexListByMergeKey = (list: unknown, key: string | null): ReadonlyMap<string, unknown> => {
+export const indexListByMergeKey = (list: unknown, key: string | null): ReadonlyMap<string, unknown> => {
   const items = new Map<string, unknown>();
   for (const item of asArray(list)) {
     let id = toCanonicalJson(key === null ? item : asRecord(item)[key]);
@@ -132,10 +137,12 @@ export const withoutServerSetFields = ({ status: _status, metadata, ...rest }: U
  * `desired`.
  */
 export const threeWayMerge = (lastApplied: UnknownRecord, desired: KubeObject, live: KubeObject): KubeObject =>
-  threeWayMergeFields(withoutServerSetFields(lastApplied), withoutServerSetFields(desired), live, {
-    kind: isBuiltInKind(desired) ? desired.kind : null,
-    path: [],
-  }) as KubeObject;
+  threeWayMergeFields(
+    withoutServerSetFields(lastApplied),
+    withoutServerSetFields(desired),
+    live,
+    getRootMergePosition(desired),
+  ) as KubeObject;
 
 /**
  * Helm adds its own labels and annotations to each object, so an empty `annotations:` in a template does not remove

@@ -1,14 +1,15 @@
-// This annotation on stable lists the objects of the last release that was made from a Helm chart, manifests or the
-// `followers` input. It holds their names but not their content, and remains after the rollout ends.
+// An annotation on stable describes the last release that was made from a Helm chart, manifests or the `followers`
+// input. It holds names and digests but no content, and remains after the rollout ends.
 import { ANNOTATION_PREFIX, computeShortHash } from '../../kube/objects/fencing-tokens.ts';
+import { LAST_APPLIED_ANNOTATION } from '../../kube/objects/field-managers.ts';
+import { parseLastReleaseAnnotation, RELEASE_RECORD_ANNOTATION } from '../../kube/objects/last-release.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../kube/objects/restarts.ts';
 import { type ReleaseRecord, releaseRecordSchema } from '../../model/application.ts';
 import { parseJson, toCanonicalJson } from '../../util/shape.ts';
 import { getObjectAnnotation } from './apply.ts';
-import { getWorkloadPodTemplate } from './workloads.ts';
+import { getWorkloadPodTemplate, listWorkloadImages } from './workloads.ts';
 
-export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 /**
  * This annotation holds the Helm revision that a run was about to create. If that revision is still pending, the run
  * was killed.
@@ -18,16 +19,34 @@ export const HELM_REVISION_ANNOTATION = `${ANNOTATION_PREFIX}helm-revision`;
 export const computePodTemplateDigest = (workload: KubeObject | null): string =>
   computeShortHash(toCanonicalJson(withoutRestartMarkers(getWorkloadPodTemplate(workload))));
 
-/**
- * Reads the annotation on stable that lists the objects of the last release. Returns null if stable has no such
- * annotation, or has since been deployed by other means.
- */
+export const computeVersionDigest = (stable: KubeObject): string =>
+  computeShortHash(toCanonicalJson([listWorkloadImages(stable), getObjectAnnotation(stable, LAST_APPLIED_ANNOTATION)]));
+
+/** Reads the annotation as it is, even if stable has since been deployed by other means. */
+export const parseReleaseRecord = (stable: KubeObject | null): ReleaseRecord | null =>
+  releaseRecordSchema.safeParse(parseJson(getObjectAnnotation(stable, RELEASE_RECORD_ANNOTATION) ?? '')).data ?? null;
+
+/** Returns the last release, or null if stable has no record or its pod template has changed since. */
 export const readReleaseRecord = (stable: KubeObject | null): ReleaseRecord | null => {
-  const { data } = releaseRecordSchema.safeParse(
-    parseJson(getObjectAnnotation(stable, RELEASE_RECORD_ANNOTATION) ?? ''),
-  );
-  if (data === undefined) return null;
-  return data.template === undefined || data.template === computePodTemplateDigest(stable) ? data : null;
+  const record = parseReleaseRecord(stable);
+  return record?.template === undefined || record.template === computePodTemplateDigest(stable) ? record : null;
+};
+
+/**
+ * Returns the release that `command: rollback` undoes, or null if stable got another version since. After `apply`, a hand edit
+ * that leaves the images as they are is no new version.
+ */
+export const readRecordToUndo = (stable: KubeObject | null): ReleaseRecord | null => {
+  const record = parseReleaseRecord(stable);
+  if (stable === null || record === null) return null;
+  if ((parseLastReleaseAnnotation(stable).templateOnlyAt ?? 0) > (record.promotedAt ?? 0)) return null;
+  return record.version === computeVersionDigest(stable) ? record : readReleaseRecord(stable);
+};
+
+/** Lists the names of all rollback records that a Deployment refers to. */
+export const listRollbackRecordNames = (deployment: KubeObject | null): readonly string[] => {
+  const record = parseReleaseRecord(deployment);
+  return [...(record?.rollbackRecords ?? []), ...(record?.openRollback?.records ?? [])].map(({ name }) => name);
 };
 
 /** True if stable does not exist yet, or if its first release did not complete. */

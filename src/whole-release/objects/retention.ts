@@ -1,10 +1,20 @@
 // Pure functions that decide which objects of a release must never be deleted, because they may hold user data.
-import { isSameConfigMapOrSecret, listReferencedConfigMapsAndSecrets } from '../../kube/objects/config-names.ts';
+import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
 import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
 import { getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
-import { asArray, asRecord } from '../../util/shape.ts';
-import { getObjectAnnotation } from './apply.ts';
-import { getWorkloadPodSpec, isJobKind, serviceSelectsWorkload } from './workloads.ts';
+import { asStringMap } from '../../kube/objects/selecting.ts';
+import { asArray, asRecord, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { networkPolicySelectsPods } from '../../workloads/deployment/canary/network-policies.ts';
+import { getObjectAnnotation, withSpecFields } from './apply.ts';
+import { refersToObject } from './references.ts';
+import { getReplicaCount } from './replicas.ts';
+import {
+  getWorkloadPodSpec,
+  getWorkloadPodTemplate,
+  isJobKind,
+  isRollingWorkloadKind,
+  serviceSelectsWorkload,
+} from './workloads.ts';
 
 export const HELM_RESOURCE_POLICY_ANNOTATION = 'helm.sh/resource-policy';
 
@@ -76,30 +86,84 @@ export const isStatefulSetThatDeletesItsPvcs = ({ kind, spec }: KubeObject): boo
 export const hasActiveJobs = ({ kind, status }: KubeObject): boolean =>
   kind === 'CronJob' && asArray(asRecord(status)['active']).length > 0;
 
-const workloadDependsOn = (workload: KubeObject, object: KubeObject): boolean => {
-  const { kind, metadata } = object;
-  const podSpec = getWorkloadPodSpec(workload);
-  if (kind === 'Service')
-    return serviceSelectsWorkload(object, workload) || asRecord(workload['spec'])['serviceName'] === metadata.name;
-  if (kind === 'ServiceAccount') return podSpec['serviceAccountName'] === metadata.name;
-  return listReferencedConfigMapsAndSecrets(podSpec).some((config) =>
-    isSameConfigMapOrSecret(config, { kind, name: metadata.name }),
-  );
+/** Keeps the fields that a rollback must not put back, because data would be lost with them. */
+export const withDataPreserved = (restored: KubeObject, live: KubeObject | null): KubeObject => {
+  if (live === null || live.kind === 'Namespace') return restored;
+  // A claim cannot shrink, and an earlier CRD would drop the fields and versions in which objects have stored data.
+  if (isDataHoldingKind(live)) return { ...restored, spec: live['spec'] };
+  const { volumeClaimTemplates, ordinals } = asRecord(live['spec']);
+  if (live.kind !== 'StatefulSet' || asArray(volumeClaimTemplates).length === 0) return restored;
+  const replicas = getReplicaCount(restored) < getReplicaCount(live) && { replicas: getReplicaCount(live) };
+  return withSpecFields(restored, { volumeClaimTemplates, ...replicas, ...(isRecord(ordinals) && { ordinals }) });
 };
 
-/**
- * Takes the live objects that `helm rollback` would delete, and selects those that must be kept, along with the objects
- * that their pods depend on.
- */
-export const selectObjectsToKeepOnHelmRollback = (objects: readonly KubeObject[]): readonly KubeObject[] => {
-  const retainedObjects = objects.filter(
-    (object) =>
-      !isStatelessKind(object) ||
-      hasKeepResourcePolicy(object) ||
-      hasActiveJobs(object) ||
-      (isJobKind(object) && !hasJobEnded(object)),
+/** The field managers that write a release's files. Any other manager of a ConfigMap's keys is an app or a person. */
+const DEPLOYING_MANAGERS = [OWN_FIELD_MANAGER, 'helm', 'kubectl', 'kubectl-client-side-apply', 'before-first-apply'];
+
+export const holdsDataOfOthers = ({ kind, metadata }: KubeObject): boolean =>
+  kind === 'ConfigMap' &&
+  (metadata.managedFields ?? []).some(
+    ({ manager = '', fieldsV1 }) =>
+      !DEPLOYING_MANAGERS.includes(manager) && ['f:data', 'f:binaryData'].some((key) => key in asRecord(fieldsV1)),
   );
-  return objects.filter((object) =>
-    retainedObjects.some((other) => other === object || workloadDependsOn(other, object)),
+
+/** The other volumes are lost whenever a pod is replaced, or only show config. */
+const mountsLastingVolume = (object: KubeObject): boolean =>
+  isRollingWorkloadKind(object) &&
+  asArray(getWorkloadPodSpec(object)['volumes']).some((volume) =>
+    ['persistentVolumeClaim', 'hostPath', 'nfs'].some((type) => type in asRecord(volume)),
   );
+
+const mayHoldData = (object: KubeObject): boolean =>
+  !isStatelessKind(object) ||
+  hasKeepResourcePolicy(object) ||
+  holdsDataOfOthers(object) ||
+  mountsLastingVolume(object) ||
+  hasActiveJobs(object) ||
+  (isJobKind(object) && !hasJobEnded(object));
+
+const policySelectsWorkload = (policy: KubeObject, workload: KubeObject): boolean => {
+  const template = getWorkloadPodTemplate(workload);
+  return 'spec' in template && networkPolicySelectsPods(policy, asStringMap(asRecord(template['metadata'])['labels']));
 };
+
+/** True if the kept objects need this one. Access stays only if none of the `others` gets it too. */
+const isNeededByKeptObjects = (
+  object: KubeObject,
+  kept: readonly KubeObject[],
+  others: readonly KubeObject[],
+): boolean => {
+  if (kept.some((user) => refersToObject(user, object))) return true;
+  if (object.kind === 'Service') return kept.some((workload) => serviceSelectsWorkload(object, workload));
+  if (isRollingWorkloadKind(object))
+    return kept.some((service) => service.kind === 'Service' && serviceSelectsWorkload(service, object));
+  if (object.kind === 'NetworkPolicy') {
+    const isSelected = (workload: KubeObject): boolean => policySelectsWorkload(object, workload);
+    return kept.some(isSelected) && !others.some(isSelected);
+  }
+  const isKeptAccount = (subject: UnknownRecord): boolean =>
+    kept.some(({ kind, metadata }) => kind === subject['kind'] && metadata.name === subject['name']);
+  const subjects = asArray(object['subjects']).map(asRecord);
+  return subjects.length > 0 && subjects.every(isKeptAccount);
+};
+
+/** Returns the objects in `kept`, and those of the candidates that they need, directly or through another. */
+export const withNeededObjects = (
+  kept: readonly KubeObject[],
+  candidates: readonly KubeObject[],
+  others: readonly KubeObject[] = [],
+): readonly KubeObject[] => {
+  const needed = candidates.filter((object) => !kept.includes(object) && isNeededByKeptObjects(object, kept, others));
+  return needed.length === 0 ? kept : withNeededObjects([...kept, ...needed], candidates, others);
+};
+
+/** Selects, of the objects that a release created, those that may hold data or are in use, with what they need. */
+export const selectObjectsToKeep = (
+  created: readonly KubeObject[],
+  others: readonly KubeObject[],
+): readonly KubeObject[] =>
+  withNeededObjects(
+    created.filter((object) => mayHoldData(object) || others.some((user) => refersToObject(user, object))),
+    created,
+    others,
+  );

@@ -22,6 +22,8 @@ type TypeMeta = Pick<ResourceKind, 'apiVersion' | 'kind'>;
 export const isRollingWorkloadKind = (type: TypeMeta): boolean =>
   getApiGroup(type) === 'apps' && type.kind !== 'ReplicaSet';
 export const isJobKind = (type: TypeMeta): boolean => getApiGroup(type) === 'batch' && type.kind === 'Job';
+export const isJobOrPod = (type: TypeMeta): boolean =>
+  isJobKind(type) || (type.apiVersion === 'v1' && type.kind === 'Pod');
 
 const getPodTemplatePath = ({ kind }: TypeMeta): readonly string[] =>
   kind === 'CronJob' ? ['spec', 'jobTemplate', 'spec', 'template'] : ['spec', 'template'];

@@ -13,7 +13,7 @@ export interface NamedDeployment {
 export interface PlannedCanary {
   readonly ref: ObjectRef;
   readonly stable: KubeObject;
-  /** Stable after the release. Null if the new version comes from `image` or from the previous ReplicaSet. */
+  /** Stable after the release. Null if the new version comes from `image`. */
   readonly next: KubeObject | null;
   /** True if only its config changes, so that stable is restarted through an annotation. */
   readonly restartsStable: boolean;

@@ -103,7 +103,6 @@ export const buildRolloutSpecFromReleasePlan = (
     .map(({ service }) => service);
   const spec = { ...addHelmChartToRolloutSpec(planning, applicationPlan), retargetedServices };
   const { plan } = applicationPlan;
-  if (plan.undoes !== undefined) return spec;
   if (next === null) {
     const images = selectImagesForStable(planning, applicationPlan);
     return images.length === 0 ? null : { ...spec, images };

@@ -1,7 +1,7 @@
 // Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
 // earlier revision.
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../kube/objects/objects.ts';
+import { createObjectRef, type KubeObject, SECRET } from '../../kube/objects/objects.ts';
 import type { GeneratedDocument } from '../../model/application.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
@@ -10,29 +10,20 @@ import type { HelmClient } from '../helm/client.ts';
 import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
 import { type ApplyCandidate, buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
 import { parseRenderedDocument, withLiveSecretValues } from '../helm/generated.ts';
-import { findHelmRollbackTarget, type HelmRevision, isRevisionPending } from '../helm/history.ts';
+import { type HelmRevision, isRevisionPending } from '../helm/history.ts';
 import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
 import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
 import type { HelmRelease } from '../helm/release.ts';
 import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../objects/apply.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
-import {
-  hasKeepResourcePolicy,
-  isHookRetainedOnRollback,
-  selectObjectsToKeepOnHelmRollback,
-} from '../objects/retention.ts';
-import {
-  computeReleaseDigest,
-  listConfigHooks,
-  type ReleaseSource,
-  type ResultOrFindings,
-  withHooksAsMigrations,
-} from '../source.ts';
-import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
+import { hasKeepResourcePolicy, isHookRetainedOnRollback } from '../objects/retention.ts';
+import { listConfigHooks, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
 import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
+import { type HelmRollbackSource, loadHelmRollback } from './helm-rollback.ts';
 import { listChartHookJobs } from './jobs.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import type { Deletions } from './prune.ts';
+import { planRollbackDeletions } from './rollback.ts';
 
 export const buildPendingRevisionFinding = (
   { command: { release, storage } }: HelmClient,
@@ -46,33 +37,7 @@ export const buildPendingRevisionFinding = (
     `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
   );
 
-type RenderedSource = ReleaseSource &
-  Pick<DesiredRelease, 'rendered' | 'warnings' | 'configHooks'> & { readonly rollbackTo?: number };
-
-const loadRollbackRevision = async (
-  { application, rolloutId }: PlanningContext,
-  helm: HelmClient,
-  history: readonly HelmRevision[],
-): Promise<ResultOrFindings<RenderedSource>> => {
-  const target = findHelmRollbackTarget(history);
-  if (target === undefined) {
-    const message = `The Helm release ${helm.command.release} has no earlier successful revision`;
-    return problem([
-      createFinding('rollback-no-helm-revision', 'helm', message, 'Release the earlier version with `command: run`'),
-    ]);
-  }
-  const revision = await application.readRevision(helm, target.number);
-  if (!revision.ok) return revision;
-  const { objects, release, configHooks } = revision.value;
-  return ok({
-    objects,
-    migrations: [],
-    digest: computeReleaseDigest(rolloutId),
-    rendered: release,
-    configHooks,
-    rollbackTo: target.number,
-  });
-};
+type RenderedSource = Omit<HelmRollbackSource, 'rollback'> & Partial<HelmRollbackSource>;
 
 /** True if a release that was rolled back created the object, and the deployed revision does not contain it. */
 const isLeftOverFromRollback = (namespace: string, installed: readonly KubeObject[], live: KubeObject): boolean =>
@@ -124,15 +89,18 @@ export const readDesiredHelmRelease = async (
   const latestRevision = history.value.at(-1);
   if (latestRevision !== undefined && isRevisionPending(latestRevision))
     return problem([buildPendingRevisionFinding(helm, namespace, latestRevision)]);
-  const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
+  const rollbackSource = spec.command === 'rollback' ? await loadHelmRollback(planning, helm, history.value) : ok(null);
+  if (!rollbackSource.ok) return rollbackSource;
+  const rollback = rollbackSource.value?.rollback;
+  const installedNumber = rollback?.current ?? history.value.findLast(({ status }) => status === 'deployed')?.number;
   const currentRevision =
-    deployedRevision === undefined ? ok(null) : await application.readRevision(helm, deployedRevision.number);
+    installedNumber === undefined ? ok(null) : await application.readRevision(helm, installedNumber);
   if (!currentRevision.ok) return currentRevision;
   const installed = currentRevision.value?.objects ?? [];
-  const source =
-    spec.command === 'rollback'
-      ? await loadRollbackRevision(planning, helm, history.value)
-      : await renderChartForPlan(planning, helm, latestRevision === undefined, installed);
+  const source: ResultOrFindings<RenderedSource> =
+    rollbackSource.value === null
+      ? await renderChartForPlan(planning, helm, latestRevision === undefined, installed)
+      : ok(rollbackSource.value);
   if (!source.ok) return source;
 
   // If an upgrade with `--atomic` fails, Helm runs the deployed revision's rollback hooks, and first deletes their
@@ -142,11 +110,11 @@ export const readDesiredHelmRelease = async (
     helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS) &&
     currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);
   const desiredSource = mayLoseHook ? withHooksAsMigrations(source.value) : source.value;
-  const { rendered, rollbackTo, chart } = desiredSource;
+  const { rendered, chart } = desiredSource;
   const hookJobs = listChartHookJobs(chart?.hooks ?? []);
   const isUnchanged =
-    latestRevision === deployedRevision &&
-    rollbackTo === undefined &&
+    latestRevision?.number === installedNumber &&
+    rollback === undefined &&
     rendered !== undefined &&
     serializeReleaseContent(rendered) === serializeReleaseContent(currentRevision.value?.release);
   return ok({
@@ -157,7 +125,10 @@ export const readDesiredHelmRelease = async (
       release: helm.command.release,
       revision: latestRevision?.number ?? 0,
       timeoutMs: helm.command.timeoutMs,
-      ...(rollbackTo !== undefined && { rollbackTo }),
+      ...(installedNumber !== undefined &&
+        installedNumber !== latestRevision?.number && { installed: installedNumber }),
+      ...(rollback !== undefined && { rollbackTo: rollback.target }),
+      ...(rollback?.undoes !== undefined && { undoes: rollback.undoes }),
       ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
       ...(hookJobs.length > 0 && { hookJobs }),
       ...(rendered?.isServerSide && { isServerSide: true }),
@@ -176,35 +147,23 @@ export const readDesiredHelmRelease = async (
   });
 };
 
-/** Lists the objects of the deployed revision that Helm will delete. A rollback keeps objects that may hold data. */
+/** Lists the objects of the deployed revision that Helm will delete. A rollback keeps data, and what is in use. */
 export const planHelmDeletions = async (
-  { application, namespace, signal }: PlanningContext,
+  planning: PlanningContext,
   { installed = [], objects, migrations, helm }: DesiredRelease,
   locate: ObjectLocator,
-): Promise<Deletions> => {
+): Promise<ResultOrFindings<Deletions>> => {
+  const { application, namespace, signal } = planning;
   const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
   const refs = installed
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
-  const results = await mapInBatches(refs, async (ref) => ({
-    ref,
-    answer: await application.cluster.read(ref, signal),
-  }));
-  const existingObjects = results.flatMap(({ answer }) => (answer.kind === 'ok' ? [answer.value] : []));
-  const retainedObjects =
-    helm?.rollbackTo === undefined
-      ? existingObjects.filter(hasKeepResourcePolicy)
-      : selectObjectsToKeepOnHelmRollback(existingObjects);
-  const deleted: ObjectRef[] = [];
-  const keptRefs: ObjectRef[] = [];
-  for (const { ref, answer } of results) {
-    if (answer.kind === 'ok' && retainedObjects.includes(answer.value)) keptRefs.push(ref);
-    else if (answer.kind !== 'missing') deleted.push(ref);
-  }
-  if (helm?.rollbackTo === undefined || keptRefs.length === 0) return { deleted, warnings: [] };
-  const message = `The rollback does not delete ${formatObjectNames(keptRefs)}, because data may be lost with them`;
-  const advice = `If they are no longer needed, run:\n${formatDeleteCommands(keptRefs)}`;
-  return { deleted, warnings: [createFinding('rollback-incomplete', 'command', message, advice)] };
+  if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, objects);
+  const deleted = await mapInBatches(refs, async (ref) => {
+    const live = await application.cluster.read(ref, signal);
+    return live.kind === 'missing' || (live.kind === 'ok' && hasKeepResourcePolicy(live.value)) ? [] : [ref];
+  });
+  return ok({ deleted: deleted.flat(), warnings: [] });
 };
 
 export const checkServerSideApplyConflicts = async (

@@ -16,7 +16,7 @@ import { listNamedDeployments } from '../../model/group.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { ok, problem } from '../../util/units.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
-import type { ResultOrFindings } from '../source.ts';
+import { listLastingHooks, type ResultOrFindings } from '../source.ts';
 import { findAutoscaledWorkloads, withAutoscaledSize } from './autoscaled.ts';
 import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
 import {
@@ -27,6 +27,7 @@ import {
   dryRunPlannedObjects,
   type ObjectLocator,
   type PlannedObject,
+  type PlannedObjectsResult,
   readLiveObjectsAndDiff,
 } from './compare.ts';
 import { planMigrations } from './jobs.ts';
@@ -35,6 +36,7 @@ import { listPermissionsForPlannedChanges } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { findPermissiveNewPolicies } from './prerequisites.ts';
 import { type Deletions, listConfigForRollback, planPruning } from './prune.ts';
+import { planRollbackDeletions } from './rollback.ts';
 
 const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
   createObjectRef(DEPLOYMENT, namespace, spec.deployment);
@@ -73,6 +75,8 @@ export interface ClusterComparison {
   readonly autoscaled: readonly PlannedObject[];
   /** The ConfigMaps and Secrets that are Helm hooks. */
   readonly configHooks: readonly PlannedObject[];
+  /** The hooks that are updated in place. */
+  readonly lastingHooks: readonly PlannedObject[];
   readonly permissivePolicies: readonly PlannedObject[];
   readonly migrations: readonly PlannedMigration[];
   readonly permissions: readonly Permission[];
@@ -85,9 +89,14 @@ const planObjectDeletions = async (
   releasedRefs: readonly ObjectRef[],
   items: readonly PlannedObject[],
 ): Promise<ResultOrFindings<Deletions>> => {
-  if (desiredRelease.via === 'apply' && desiredRelease.undoes === undefined)
-    return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items));
-  return ok(await planHelmDeletions(planning, desiredRelease, locate));
+  if (desiredRelease.created !== undefined)
+    return planRollbackDeletions(
+      planning,
+      desiredRelease.created,
+      items.map(({ next }) => next),
+    );
+  if (desiredRelease.via !== 'apply') return planHelmDeletions(planning, desiredRelease, locate);
+  return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items));
 };
 
 /**
@@ -138,7 +147,8 @@ export const compareReleaseObjectsWithCluster = async (
   const neededPermissions = [
     ...listPermissionsForPlannedChanges(planning, desiredRelease, {
       items: readResult.items,
-      deleted: deletions.ok ? deletions.value.deleted : [],
+      // A rollback that may not delete the new objects still restores the others, and then reports them.
+      deleted: deletions.ok && desiredRelease.undoes === undefined ? deletions.value.deleted : [],
       migrations,
       refs,
     }),
@@ -161,11 +171,14 @@ export const compareReleaseObjectsWithCluster = async (
   const autoscaled = await findAutoscaledWorkloads(planning, desiredRelease, readResult.items, deletions.value.deleted);
   if (!autoscaled.ok) return autoscaled;
   const items = readResult.items.map((item) => (autoscaled.value.includes(item) ? withAutoscaledSize(item) : item));
-  const hooks = await readLiveObjectsAndDiff(
-    planning,
-    { via: 'helm', merge: withStringDataEncoded },
-    (desiredRelease.configHooks ?? []).map((object) => ({ ref: resolveObjectRef(object), object })),
-  );
+  const readHooks = (objects: readonly KubeObject[]): Promise<PlannedObjectsResult> =>
+    readLiveObjectsAndDiff(
+      planning,
+      { via: 'helm', merge: withStringDataEncoded },
+      objects.map((object) => ({ ref: resolveObjectRef(object), object })),
+    );
+  const hooks = await readHooks(desiredRelease.configHooks ?? []);
+  const lastingHooks = await readHooks(listLastingHooks(desiredRelease.migrations));
   if (hooks.problems.length > 0)
     return problem(hooks.problems.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)));
 
@@ -187,6 +200,7 @@ export const compareReleaseObjectsWithCluster = async (
     deletions: deletions.value,
     autoscaled: autoscaled.value,
     configHooks: hooks.items,
+    lastingHooks: lastingHooks.items,
     migrations,
     permissions,
   });

@@ -138,7 +138,7 @@ export interface PlannedObjectsResult {
 
 export const readLiveObjectsAndDiff = async (
   { application: { cluster }, signal }: PlanningContext,
-  { via, merge }: Pick<DesiredRelease, 'via' | 'merge'>,
+  { via, undoes, merge }: Pick<DesiredRelease, 'via' | 'undoes' | 'merge'>,
   locatedObjects: readonly { readonly ref: ObjectRef; readonly object: KubeObject }[],
 ): Promise<PlannedObjectsResult> => {
   const results = await mapInBatches(locatedObjects, async (entry) => ({
@@ -154,7 +154,7 @@ export const readLiveObjectsAndDiff = async (
       const next = merge(desired, live);
       items.push({ ref, live, desired, next, request: buildMergePatchRequest(ref, live, next, false) });
     } else if (answer.kind === 'missing') {
-      const next = via === 'apply' ? withLastAppliedAnnotation(desired) : desired;
+      const next = via === 'apply' && undoes === undefined ? withLastAppliedAnnotation(desired) : desired;
       items.push({ ref, live: null, desired, next, request: buildCreateObjectRequest(ref, next) });
     } else {
       problems.push({ ref, answer });

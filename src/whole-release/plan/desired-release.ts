@@ -9,12 +9,13 @@ import {
   readLastAppliedConfig,
   simulateKubectlApply,
 } from '../objects/apply.ts';
-import { readReleaseRecord } from '../objects/record.ts';
+import { readRecordToUndo } from '../objects/record.ts';
 import type { ResultOrFindings } from '../source.ts';
 import { readDesiredHelmRelease } from './chart.ts';
 import { buildImageUpdateForOtherWorkloads } from './followers.ts';
+import { wasReleasedOutsideHelm } from './helm-rollback.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { buildReleasedApartFinding, buildRollbackFromLastReleaseRecord } from './rollback.ts';
+import { buildReleasedApartFinding, buildRollbackFromRecord } from './rollback.ts';
 
 const isFromUnpromotedRelease = (live: KubeObject): boolean =>
   getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
@@ -28,12 +29,15 @@ export const loadDesiredRelease = async (
 ): Promise<ResultOrFindings<DesiredRelease | null>> => {
   const { application, spec, namespace, stable } = planning;
   const helm = application.getHelmClient(namespace);
-  if (helm !== null) return helm.ok ? readDesiredHelmRelease(planning, helm.value) : helm;
-  if (spec.command === 'rollback') {
-    const record = readReleaseRecord(stable);
-    if (record === null)
+  if (helm !== null && !helm.ok) return helm;
+  const isRollback = spec.command === 'rollback';
+  if (helm !== null && !(isRollback && (await wasReleasedOutsideHelm(planning, helm.value))))
+    return readDesiredHelmRelease(planning, helm.value);
+  if (isRollback) {
+    const record = readRecordToUndo(stable);
+    if (record === null || (record.via === 'helm' && helm !== null))
       return spec.group === undefined ? ok(null) : problem([buildReleasedApartFinding([spec.deployment])]);
-    if (record.via !== 'helm') return buildRollbackFromLastReleaseRecord(planning, record);
+    if (record.via !== 'helm') return buildRollbackFromRecord(planning, record);
     const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
     const advice = `Add \`helm: upgrade ${release}\` to this step`;
     return problem([

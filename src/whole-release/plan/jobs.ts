@@ -127,7 +127,7 @@ export const checkHooksReplacingStableConfig = (
       createFinding(
         'helm-hook-changes-config',
         'helm',
-        `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It is replaced before the canary starts, and a rollback does not restore it`,
+        `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It changes before the canary starts, so a new pod of stable gets its new content`,
         'Give the hook an object of its own',
       ),
     );

@@ -11,7 +11,7 @@ import type { ImagePin, PlannedApplication } from '../../model/application.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { asRecord, asString } from '../../util/shape.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
-import { readReleaseRecord } from '../objects/record.ts';
+import { readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
 import {
   formatPodLabelSelector,
   getAppImage,
@@ -118,7 +118,7 @@ export const planMovingTags = async (
   const fields = previousBuilds.length > 0 ? { previousBuilds } : {};
   if (planning.spec.command !== 'rollback') return { fields, findings: checkReleasedTags({ named, canaries }) };
 
-  const pins = record?.previousBuilds ?? [];
+  const pins = (readRecordToUndo(planning.stable) ?? record)?.previousBuilds ?? [];
   const findings = canaries.flatMap((canary) => {
     const next = named.find(({ ref }) => ref === canary.ref)?.item?.next ?? null;
     return checkBuildIsKnown({ ...canary, next }, pins);

@@ -3,7 +3,7 @@
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import { createObjectRef, DEPLOYMENT, toCacheKey } from '../../kube/objects/objects.ts';
 import { listNamedDeployments } from '../../model/group.ts';
-import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
+import { computePodTemplateDigest, readRecordToUndo } from '../objects/record.ts';
 import { workloadReadsConfig } from '../objects/workloads.ts';
 import type { NamedDeployment, PlannedCanary } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
@@ -20,24 +20,14 @@ export const findNamedDeployments = (
     return { ref, live, item: items.find((item) => toCacheKey(item.ref) === toCacheKey(ref)) };
   });
 
-/** True if this Deployment had a canary in the release that is being undone, and has not been released since. */
-const hadCanaryInRelease = (live: KubeObject | null, digest: string | undefined): boolean => {
-  const record = readReleaseRecord(live);
-  if (record === null || record.digest !== digest) return false;
-  return record.changes.some(
-    ({ ref, when }) => ref.kind === DEPLOYMENT.kind && ref.name === live?.metadata.name && when === 'canary',
-  );
-};
-
 /** True if a rollback undoes a release in which this Deployment was named together with stable. */
 export const isRolledBackWithStable = ({ spec, stable }: PlanningContext, live: KubeObject | null): boolean => {
-  const digest = readReleaseRecord(live)?.digest;
-  return spec.command === 'rollback' && digest !== undefined && digest === readReleaseRecord(stable)?.digest;
+  const digest = readRecordToUndo(live)?.digest;
+  return spec.command === 'rollback' && digest !== undefined && digest === readRecordToUndo(stable)?.digest;
 };
 
 /** An `image` input is assumed to be new until the pre-flight checks have compared it. */
-const hasNewPodVersion = ({ via, undoes }: DesiredRelease, { live, item }: NamedDeployment): boolean => {
-  if (undoes !== undefined && hadCanaryInRelease(live, undoes)) return true;
+const hasNewPodVersion = ({ via, undoes }: DesiredRelease, { item }: NamedDeployment): boolean => {
   if (item === undefined) return via === 'followers' && undoes === undefined;
   return computePodTemplateDigest(item.live) !== computePodTemplateDigest(item.next);
 };
@@ -51,7 +41,7 @@ export const planCanary = (
 ): PlannedCanary | null => {
   const { ref, live, item } = deployment;
   if (live === null || (item === undefined && desiredRelease.via === 'helm')) return null;
-  const next = desiredRelease.undoes === undefined ? (item?.next ?? null) : null;
+  const next = item?.next ?? null;
   if (hasNewPodVersion(desiredRelease, deployment)) return { ref, stable: live, next, restartsStable: false };
   if (next === null) return null;
   const hasNewConfig =

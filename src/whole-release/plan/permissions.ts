@@ -33,8 +33,8 @@ const buildKindPermission = (type: NamespacedKind, verbs: readonly string[], why
   ...(type.namespace !== undefined && { namespace: type.namespace }),
 });
 
-const ROLLBACK_KEY_PERMISSION: Permission = {
-  ...buildKindPermission(SECRET, [], 'encrypt the content that `command: rollback` restores'),
+const ROLLBACK_RECORD_PERMISSION: Permission = {
+  ...buildKindPermission(SECRET, [], 'store what `command: rollback` restores'),
   optional: ['get', 'create'],
 };
 const LIST_CLAIMS_PERMISSION: Permission = {
@@ -123,7 +123,7 @@ export const listPermissionsForReleaseKinds = async (planning: PlanningContext):
         ),
       );
   }
-  if (application.spec.apply.length > 0) permissions.push(ROLLBACK_KEY_PERMISSION);
+  if (application.spec.apply.length > 0) permissions.push(ROLLBACK_RECORD_PERMISSION);
   if (prune !== null || kinds?.some(mayOwnVolumeClaims)) permissions.push(LIST_CLAIMS_PERMISSION);
   permissions.push(...listPermissionsForFollowersInput(followers));
   return permissions;
@@ -194,7 +194,7 @@ export const listPermissionsForPlannedChanges = (
         buildKindPermission({ ...type, namespace: planning.namespace }, ['list'], 'find objects to `prune`'),
       );
   }
-  if (desiredRelease.via === 'apply') permissions.push(ROLLBACK_KEY_PERMISSION);
+  if (desiredRelease.via === 'apply') permissions.push(ROLLBACK_RECORD_PERMISSION);
   if ((desiredRelease.via === 'apply' && deleted.length > 0) || migrations.some(({ ref }) => mayOwnVolumeClaims(ref)))
     permissions.push(LIST_CLAIMS_PERMISSION);
   return [...permissions, ...listHelmPermissions(planning, desiredRelease, refs)];

@@ -7,7 +7,7 @@ import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { type ApplicationChange, MAX_APPLICATION_CHANGES, type PlannedApplication } from '../../model/application.ts';
 import { ok, problem } from '../../util/units.ts';
 import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
-import { isFirstReleaseDue, readReleaseRecord } from '../objects/record.ts';
+import { isFirstReleaseDue, listRollbackRecordNames, readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
 import { isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
 import type { ApplicationPlan, NamedDeployment } from './application-plan.ts';
@@ -34,7 +34,8 @@ const isFirstRelease = ({ stable }: PlanningContext, { via }: DesiredRelease): b
 /** True if the last release ended before its workloads were ready. This one then waits for them, even if none changes. */
 const isRetryOfIncompleteRelease = ({ stable, spec }: PlanningContext): boolean => {
   const record = readReleaseRecord(stable);
-  return record !== null && record.isComplete !== true && spec.command !== 'rollback';
+  if (spec.command === 'rollback') return record?.openRollback !== undefined;
+  return record !== null && record.isComplete !== true;
 };
 
 const planChanges = (
@@ -93,7 +94,7 @@ const planChanges = (
 };
 
 const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext): readonly Finding[] => {
-  const migrations = readReleaseRecord(stable)?.migrations ?? [];
+  const migrations = readRecordToUndo(stable)?.migrations ?? [];
   if (spec.command !== 'rollback' || migrations.length === 0) return [];
   const advice = 'Check that the earlier version works with the new schema';
   return [buildRollbackIncompleteFinding(`undo the migration ${migrations.join(', ')}`, advice)];
@@ -108,7 +109,7 @@ const buildReleasePlanFromClusterDiff = (
   routeKinds: readonly ResourceKind[],
 ): ApplicationPlan => {
   const { stable, spec } = planning;
-  const { via, digest, undoes, helm } = desiredRelease;
+  const { via, digest, undoes, unrestored, helm } = desiredRelease;
   const { items, deletions, permissions, autoscaled, configHooks } = comparison;
   const plannedChanges = planChanges(planning, desiredRelease, comparison, routeKinds);
   const { changes, copies, named, canaries } = plannedChanges;
@@ -120,8 +121,8 @@ const buildReleasePlanFromClusterDiff = (
 
   const migrations = withTestedHooksDeferred(comparison.migrations, copies);
   const extensions = listExtensions(items, changes);
-  const { keptConfig = [] } = deletions;
-  const keyOwner = desiredRelease.keyOwner ?? (spec.group && stable?.metadata.name);
+  const { keptConfig = [], kept = [] } = deletions;
+  const earlierRecords = [...new Set(named.flatMap(({ live }) => listRollbackRecordNames(live)))];
   const record = readReleaseRecord(stable);
   const changesNoObject =
     items.every(({ request }) => request === null) && deletions.deleted.length + canaries.length === 0;
@@ -131,16 +132,21 @@ const buildReleasePlanFromClusterDiff = (
   const plan: PlannedApplication = {
     ...{ via, digest, changes, migrations, copies },
     ...(undoes !== undefined && { undoes }),
-    ...(helm !== undefined && { helm }),
+    ...(helm !== undefined && { helm: { ...helm, ...(kept.length > 0 && { kept }) } }),
     ...(isFirst && { isFirst }),
     ...(runsOnlyJobs && { runsOnlyJobs }),
-    fieldOwners: recordFieldOwners([...configHooks, ...items.filter(({ request }) => request !== null)]),
+    fieldOwners: recordFieldOwners([
+      ...configHooks,
+      ...comparison.lastingHooks,
+      ...items.filter(({ request }) => request !== null),
+    ]),
     ...(isKubectlServerSide && { isKubectlServerSide }),
     ...(keptConfig.length > 0 && { keptConfig }),
     ...(extensions.length > 0 && { extensions }),
     ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
     ...(spec.group !== undefined && { group: spec.group }),
-    ...(keyOwner !== undefined && { keyOwner }),
+    ...(earlierRecords.length > 0 && { earlierRecords }),
+    ...(unrestored !== undefined && { unrestored }),
     ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
     ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
   };
@@ -159,7 +165,7 @@ const buildReleasePlanFromClusterDiff = (
       plan,
     ),
     ...autoscaled.flatMap((workload) => checkAutoscaledReplicas(desiredRelease, workload)),
-    ...(via === 'apply' ? checkFieldsOfOtherApplyManagers(items) : []),
+    ...(via === 'apply' && undoes === undefined ? checkFieldsOfOtherApplyManagers(items) : []),
     ...checkRollbackKeepsMigrations(planning),
     ...others.warnings,
     ...checkJobSchedule(desiredRelease, plan),
@@ -198,7 +204,7 @@ export const planMultiObjectRelease = async (
  * unless a hook may hold data.
  */
 export const toPlanWithoutCanary = (plan: PlannedApplication, deployments: readonly string[]): PlannedApplication => {
-  const runsHooks = plan.helm?.guardsHooks === true;
+  const runsHooks = plan.helm?.guardsHooks === true || plan.helm?.rollbackTo !== undefined;
   const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
   const isStableDeploymentChange = ({ ref }: ApplicationChange): boolean =>
     ref.kind === 'Deployment' && deployments.includes(ref.name);

@@ -1,6 +1,6 @@
 // The context for planning a release of several objects, such as a Helm chart or a folder of manifests.
 import type { Finding } from '../../findings/finding.ts';
-import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectRef, ResourceKind } from '../../kube/objects/objects.ts';
 import { createListRef } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../model/application.ts';
 import type { Spec } from '../../model/spec.ts';
@@ -26,11 +26,13 @@ export interface PlanningContext {
 
 export interface DesiredRelease
   extends ReleaseSource,
-    Pick<PlannedApplication, 'via' | 'undoes' | 'keyOwner' | 'helm' | 'isFirst'> {
+    Pick<PlannedApplication, 'via' | 'undoes' | 'unrestored' | 'helm' | 'isFirst'> {
   /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
   readonly installed?: readonly KubeObject[];
+  /** In a rollback without Helm, the objects that the undone release created. */
+  readonly created?: readonly ObjectRef[];
   /** The rendered chart, or the revision that a rollback restores. */
   readonly rendered?: HelmRelease;
   /** The ConfigMaps and Secrets that are Helm hooks, and that the app may read. */

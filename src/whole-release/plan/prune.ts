@@ -23,6 +23,7 @@ import { mapInBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
 import { readLastAppliedConfig } from '../objects/apply.ts';
 import { readReleaseRecord } from '../objects/record.ts';
+import { hasKeepResourcePolicy, isStatelessKind, withNeededObjects } from '../objects/retention.ts';
 import { FOLLOWER_KINDS, getWorkloadPodSpec } from '../objects/workloads.ts';
 import type { ResultOrFindings } from '../source.ts';
 import { findReasonToKeepObject } from '../tasks/delete.ts';
@@ -33,6 +34,8 @@ import type { DesiredRelease, PlanningContext } from './planning.ts';
 export interface Deletions {
   readonly deleted: readonly ObjectRef[];
   readonly warnings: readonly Finding[];
+  /** In a rollback, the new objects that stay. */
+  readonly kept?: readonly ObjectRef[];
   readonly keptConfig?: readonly ConfigName[];
 }
 
@@ -133,7 +136,8 @@ export const planPruning = async (
   }));
 
   const errors: Finding[] = [];
-  const deleted: ObjectRef[] = [];
+  const obsoleteRefs = new Map<KubeObject, ObjectRef>();
+  const keptObjects: KubeObject[] = [];
   const keptConfig: ConfigName[] = [];
   const keptByReason = new Map<string, ObjectRef[]>();
   for (const { type, answer } of lists) {
@@ -156,13 +160,22 @@ export const planPruning = async (
       // A running Job is still planned for pruning, because it may have ended by the time it is deleted.
       if (isObjectPrunable(live))
         reason = type.kind === JOB.kind ? null : await findReasonToKeepObject(application, live);
-      if (reason === null) deleted.push(ref);
-      else keptByReason.set(reason, [...(keptByReason.get(reason) ?? []), ref]);
+      if (reason === null) {
+        obsoleteRefs.set(live, ref);
+        continue;
+      }
+      keptObjects.push(live);
+      keptByReason.set(reason, [...(keptByReason.get(reason) ?? []), ref]);
     }
   }
   if (errors.length > 0) return problem(errors);
+
+  const dataObjects = keptObjects.filter((live) => !isStatelessKind(live) || hasKeepResourcePolicy(live));
+  const neededObjects = withNeededObjects(dataObjects, [...obsoleteRefs.keys()]);
+  const neededRefs = neededObjects.flatMap((live) => obsoleteRefs.get(live) ?? []);
+  if (neededRefs.length > 0) keptByReason.set('an object that stays needs that', neededRefs);
   return ok({
-    deleted,
+    deleted: [...obsoleteRefs.values()].filter((ref) => !neededRefs.includes(ref)),
     keptConfig,
     warnings: [
       ...[...keptByReason].map(([reason, refs]) => buildObjectNotPrunedFinding(reason, refs)),

@@ -14,13 +14,11 @@ import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './rele
 import type { Task, TaskContext } from './task.ts';
 import { buildTaskKey, writeWithConflictRetry } from './task.ts';
 
-/** Points stable's Service at the ports of the new version, or back at those of the old one. */
-export const buildRetargetServiceTask = (
-  context: TaskContext,
+export const withRetargetedPorts = (
+  service: KubeObject,
   change: PortChange,
   step: 'promote' | 'revert',
-): Task => {
-  const ref = createObjectRef(SERVICE, context.stable.namespace, change.service);
+): KubeObject => {
   const wantedPorts = step === 'promote' ? listRetargetedPorts(change) : change.before;
   const retargetPort = (port: UnknownRecord): UnknownRecord => {
     const wanted = wantedPorts.find((candidate) => isSameServicePort(candidate, servicePortSchema.parse(port)));
@@ -28,10 +26,20 @@ export const buildRetargetServiceTask = (
       ? port
       : { ...port, targetPort: getTargetPort(wanted), appProtocol: wanted.appProtocol };
   };
-  const buildPatch = (live: KubeObject | null): WriteRequest | null => {
-    const ports = toJson(asRecordArray(asRecord(live?.['spec'])['ports']).map(retargetPort));
-    return live && buildMergePatchRequest(ref, live, withSpecFields(live, { ports }));
-  };
+  return withSpecFields(service, {
+    ports: toJson(asRecordArray(asRecord(service['spec'])['ports']).map(retargetPort)),
+  });
+};
+
+/** Points stable's Service at the ports of the new version, or back at those of the old one. */
+export const buildRetargetServiceTask = (
+  context: TaskContext,
+  change: PortChange,
+  step: 'promote' | 'revert',
+): Task => {
+  const ref = createObjectRef(SERVICE, context.stable.namespace, change.service);
+  const buildPatch = (live: KubeObject | null): WriteRequest | null =>
+    live && buildMergePatchRequest(ref, live, withRetargetedPorts(live, change, step));
   return {
     key: buildTaskKey(`${step}-ports`, ref),
     title: `set the target ports of Service ${ref.name}`,

@@ -13,6 +13,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { ConfigCopy } from '../../model/application.ts';
 import type { UnknownRecord } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
 import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
@@ -22,20 +23,21 @@ import {
   simulateKubectlApply,
   withLastAppliedAnnotation,
 } from '../objects/apply.ts';
-import { threeWayMerge } from '../objects/merge.ts';
-import { readPreviousObjectFromAnnotation } from '../objects/previous.ts';
 import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
+import { restoreReplacedObject } from '../rollback/replaced.ts';
+import { readUndoneWrites } from '../rollback/undone-release.ts';
 import { deleteObjectIfSafe } from './delete.ts';
-import { buildApplyRequest, createDesiredManifestLookup } from './objects.ts';
-import { findObjectByRef, loadInstalledObjects } from './release-files.ts';
-import { loadRollbackEncryptionKey } from './rollback-key.ts';
+import { loadNextVersion } from './next-version.ts';
 import {
   buildTaskKey,
   createTaskFailure,
   readLiveObject,
   type Task,
   type TaskContext,
+  type TaskInput,
   type TaskResult,
+  toTaskErrorResult,
   writeWithConflictRetry,
 } from './task.ts';
 
@@ -72,86 +74,86 @@ const pickConfigContent = ({ data, binaryData, stringData, type }: KubeObject): 
 export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, copy, isHook }: ConfigCopy): Task => {
   const original = buildConfigMapOrSecretRef(context, kind, name);
   const ref = buildConfigMapOrSecretRef(context, kind, copy);
-  const buildConfigCopy = (
-    desired: KubeObject,
-    live: KubeObject | null,
-    installed: readonly KubeObject[],
-  ): KubeObject => {
-    const mergeIntoOriginal = (liveOriginal: KubeObject): KubeObject =>
-      context.plan.via === 'helm'
-        ? threeWayMerge(findObjectByRef(installed, original, ref.namespace) ?? {}, desired, liveOriginal)
-        : simulateKubectlApply(desired, liveOriginal);
-    const annotations: Record<string, string> = {};
-    if (context.plan.via !== 'helm')
-      annotations[LAST_APPLIED_ANNOTATION] =
-        getObjectAnnotation(withLastAppliedAnnotation(desired), LAST_APPLIED_ANNOTATION) ?? '';
-    annotations[CREATED_BY_ANNOTATION] = context.rolloutId;
+  const buildCopyRequest = async (existing: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
+    if (existing !== null) return null;
+    const live = isHook ? ok(null) : await readLiveObject(context, original);
+    if (!live.ok) return live.problem;
+    const next = await loadNextVersion(context, original, live.value);
+    if (!next.ok) return next.problem;
+    const content = next.value ?? live.value;
+    if (content === null) return null;
+    const manifest = context.plan.via === 'helm' ? undefined : getObjectAnnotation(content, LAST_APPLIED_ANNOTATION);
     const metadata = {
       name: copy,
       namespace: ref.namespace,
       labels: { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE },
-      annotations,
+      annotations: {
+        ...(manifest && { [LAST_APPLIED_ANNOTATION]: manifest }),
+        [CREATED_BY_ANNOTATION]: context.rolloutId,
+      },
     };
-    return {
-      apiVersion: 'v1',
-      kind,
-      metadata,
-      ...pickConfigContent(live === null || isHook ? desired : mergeIntoOriginal(live)),
-    };
+    return buildCreateObjectRequest(ref, { apiVersion: 'v1', kind, metadata, ...pickConfigContent(content) });
   };
-  const createConfigCopy = async (): Promise<TaskResult> => {
-    const getDesiredObject = await createDesiredManifestLookup(context, original);
-    if (!getDesiredObject.ok) return getDesiredObject.problem;
-    const live = await readLiveObject(context, original);
-    if (!live.ok) return live.problem;
-
-    const desired = getDesiredObject.value(live.value) ?? live.value;
-    const installedObjects = await loadInstalledObjects(context);
-    const buildCopyRequest = (existing: KubeObject | null): WriteRequest | null => {
-      if (existing !== null || desired === null) return null;
-      return buildCreateObjectRequest(ref, buildConfigCopy(desired, live.value, installedObjects));
-    };
-    const logLine = `Created ${kind} ${copy} with the new content of ${name}`;
-    return writeWithConflictRetry(context, ref, buildCopyRequest, logLine);
+  const logLine = `Created ${kind} ${copy} with the new content of ${name}`;
+  return {
+    key: buildTaskKey('create', ref),
+    run: () => writeWithConflictRetry(context, ref, buildCopyRequest, logLine),
   };
-  return { key: buildTaskKey('create', ref), run: createConfigCopy };
 };
 
-export const buildPromoteConfigCopyTask = (context: TaskContext, { kind, name, copy }: ConfigCopy): Task => {
+/** Returns a ConfigMap or Secret with the content that the canary has tested in its copy. */
+export const loadPromotedConfig = async (
+  context: TaskContext,
+  { kind, name, copy }: ConfigCopy,
+  live: KubeObject | null,
+): Promise<TaskInput<KubeObject | null>> => {
   const ref = buildConfigMapOrSecretRef(context, kind, name);
-  const applyCopyToOriginal = async (): Promise<TaskResult> => {
-    const liveCopy = await readLiveObject(context, buildConfigMapOrSecretRef(context, kind, copy));
-    if (!liveCopy.ok) return liveCopy.problem;
-    const isOwnCopy = getObjectAnnotation(liveCopy.value, CREATED_BY_ANNOTATION) === context.rolloutId;
-    const desired = isOwnCopy ? readLastAppliedConfig(liveCopy.value) : null;
-    if (desired === null)
-      return createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
-    const key = await loadRollbackEncryptionKey(context);
-    if (!key.ok) return key.problem;
-    return writeWithConflictRetry(
-      context,
-      ref,
-      (live) => buildApplyRequest(context, ref, withNameAndNamespace(desired, ref), live, key.value),
-      `Applied ${formatObjectName(ref)}`,
-    );
-  };
-  return { key: buildTaskKey('promote', ref), run: applyCopyToOriginal };
+  if (context.plan.via === 'helm' || context.plan.undoes !== undefined) return loadNextVersion(context, ref, live);
+  const liveCopy = await readLiveObject(context, buildConfigMapOrSecretRef(context, kind, copy));
+  if (!liveCopy.ok) return liveCopy;
+  const isOwnCopy = getObjectAnnotation(liveCopy.value, CREATED_BY_ANNOTATION) === context.rolloutId;
+  const manifest = isOwnCopy ? readLastAppliedConfig(liveCopy.value) : null;
+  if (manifest === null)
+    return problem(createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`));
+  const desired = withNameAndNamespace(manifest, ref);
+  return ok(live === null ? withLastAppliedAnnotation(desired) : simulateKubectlApply(desired, live));
 };
 
+export const buildPromoteConfigCopyTask = (context: TaskContext, copy: ConfigCopy): Task => {
+  const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.name);
+  const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
+    const next = await loadPromotedConfig(context, copy, live);
+    if (!next.ok) return next.problem;
+    if (next.value === null) return null;
+    return live === null ? buildCreateObjectRequest(ref, next.value) : buildMergePatchRequest(ref, live, next.value);
+  };
+  return {
+    key: buildTaskKey('promote', ref),
+    run: () => writeWithConflictRetry(context, ref, buildRequest, `Applied ${formatObjectName(ref)}`),
+  };
+};
+
+/** Puts back a ConfigMap or Secret that an undone promotion has written. */
 export const buildRevertConfigTask = (context: TaskContext, { kind, name }: ConfigCopy, wasPromoted: boolean): Task => {
+  const { application, stable, plan, rolloutId } = context;
   const ref = buildConfigMapOrSecretRef(context, kind, name);
   const note = `${formatObjectName(ref)} keeps its new content. To restore it, apply the earlier manifest`;
-  return {
-    key: buildTaskKey('revert', ref),
-    run: async () => {
-      const key = await loadRollbackEncryptionKey(context);
-      if (!key.ok) return key.problem;
-      return writeWithConflictRetry(context, ref, (live) => {
-        const previous =
-          live && readPreviousObjectFromAnnotation(live, { digest: context.plan.digest, key: key.value });
-        if (live === null || previous === null) return wasPromoted ? { kind: 'done', note } : null;
-        return buildMergePatchRequest(ref, live, simulateKubectlApply(previous, live));
-      });
-    },
+  const revertConfig = async (): Promise<TaskResult> => {
+    const saved = await readOpenRollbackRecord(application, buildRollbackRecordRef(stable, rolloutId), ['promote']);
+    if (saved.kind !== 'ok' && saved.kind !== 'missing') return toTaskErrorResult(ref, saved);
+    const release = {
+      application,
+      stable,
+      record: { ...plan, changes: [] },
+      entries: saved.kind === 'ok' ? saved.value : [],
+    };
+    return writeWithConflictRetry(context, ref, async (live) => {
+      const writes = await readUndoneWrites(release, ref, live);
+      if (writes.kind !== 'ok') return toTaskErrorResult(ref, writes);
+      if (live === null) return null;
+      if (!writes.value[0]?.before) return wasPromoted ? { kind: 'done', note } : null;
+      return buildMergePatchRequest(ref, live, restoreReplacedObject(writes.value, live) ?? live);
+    });
   };
+  return { key: buildTaskKey('revert', ref), title: `restore ${formatObjectName(ref)}`, run: revertConfig };
 };

@@ -18,8 +18,9 @@ import {
   isStatefulSetThatDeletesItsPvcs,
   mayOwnVolumeClaims,
 } from '../objects/retention.ts';
+import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
-import { isJobOrPod, readMigrationRunState } from './job-state.ts';
+import { readMigrationRunState } from './job-state.ts';
 import { createApiTimeoutSignal, type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
 
 export const VOLUME_CLAIM: ResourceKind = {
@@ -78,6 +79,18 @@ const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Prom
   return results.includes(null) ? null : false;
 };
 
+/**
+ * True for a custom resource from which an operator makes volume claims, such as a database. Any of its fields could
+ * remove one. If the claims cannot be listed, a field about storage counts as proof.
+ */
+export const isClaimOperatorResource = async ({ cluster }: Application, live: KubeObject): Promise<boolean> => {
+  if (!mayOwnVolumeClaims(live) || isDataHoldingKind(live) || live.kind === 'StatefulSet') return false;
+  return (
+    (await ownsVolumeClaim(cluster, live)) ??
+    /"(?:storage|volumeClaim|persisten)\w*":/i.test(JSON.stringify(live['spec']))
+  );
+};
+
 /** Returns a clause that completes "It was not deleted, because …", or null if the object may be deleted. */
 export const findReasonToKeepObject = async (application: Application, live: KubeObject): Promise<string | null> => {
   if (isJobOrPod(live)) {
@@ -104,8 +117,8 @@ export interface DeleteOptions {
    * conflict and the function is called again.
    */
   readonly shouldDelete: (live: KubeObject) => boolean | Promise<boolean>;
-  /** The first word of the log line, such as `Deleted` or `Pruned`. */
-  readonly verb: string;
+  /** The first word of the log line, such as `Deleted` or `Pruned`. Null if the deletion is not logged. */
+  readonly verb: string | null;
   /**
    * True for a temporary ConfigMap or Secret that the action created for this rollout. It is deleted without checking
    * whether it may hold user data, because it holds only content from the release's chart or manifests.
@@ -134,5 +147,5 @@ export const deleteObjectIfSafe = (
       }
       return buildDeleteRequestSparingActiveJobs(ref, live);
     },
-    `${verb} ${formatObjectName(ref)}`,
+    verb && `${verb} ${formatObjectName(ref)}`,
   );

@@ -1,10 +1,6 @@
-// Creates the new objects that the canary needs before it starts. They are kept after a rollback, because a migration
-// or the canary's users may have written data to them. The next release adopts them.
+// Creates the new objects that the canary needs before it starts, or adopts those that a rejected release has left.
 import { getApiGroup, type KubeObject, type ObjectRef, type WriteRequest } from '../../kube/objects/objects.ts';
 import type { ApplicationChange } from '../../model/application.ts';
-import { mapInBatches } from '../../util/batches.ts';
-import { ok } from '../../util/units.ts';
-import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
 import {
   buildWriteRequestAsHelmFieldManager,
   HELM_RELEASE_NAME_ANNOTATION,
@@ -17,26 +13,16 @@ import {
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
   getObjectAnnotation,
-  readLastAppliedConfig,
-  simulateKubectlApply,
+  readCreatingRolloutId,
   withAddedAnnotations,
+  withCreatedByAnnotation,
   withLastAppliedAnnotation,
   withoutAnnotationKeys,
 } from '../objects/apply.ts';
-import { getWorkloadPodTemplate } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
+import { loadNextVersion } from './next-version.ts';
 import { loadReleaseObject } from './release-files.ts';
-import type { TaskInput } from './task.ts';
-import {
-  buildTaskKey,
-  createApiTimeoutSignal,
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskResult,
-  writeWithConflictRetry,
-} from './task.ts';
+import { buildTaskKey, type Task, type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
 
 const MAX_LISTED_NAMES = 5;
 /**
@@ -59,22 +45,18 @@ export const withHelmOrKubectlOwnershipMetadata = (
   return via === 'apply' ? withLastAppliedAnnotation(object) : object;
 };
 
-/**
- * Writes a new object as `kubectl apply` would. The action's `created-by` annotation is included in the last-applied
- * configuration, so that a later `kubectl apply` of the team's own manifest removes it.
- */
 const writeObjectLikeKubectl = (
   context: TaskContext,
   { ref, action }: ApplicationChange,
-  desired: KubeObject,
   logLine: string,
 ): Promise<TaskResult> => {
-  const annotatedObject = withAddedAnnotations(desired, { [CREATED_BY_ANNOTATION]: context.rolloutId });
-  const buildWriteRequest = (live: KubeObject | null): WriteRequest | null => {
-    if (live === null) return buildCreateObjectRequest(ref, withLastAppliedAnnotation(annotatedObject));
-    const isUnreleased = getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
-    if (action !== 'update' || !isUnreleased) return null;
-    return buildMergePatchRequest(ref, live, simulateKubectlApply(annotatedObject, live));
+  const buildWriteRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
+    if (live !== null && (action !== 'update' || readCreatingRolloutId(live) === undefined)) return null;
+    const next = await loadNextVersion(context, ref, live);
+    if (!next.ok) return next.problem;
+    if (next.value === null) return null;
+    const object = withCreatedByAnnotation(next.value, context.rolloutId);
+    return live === null ? buildCreateObjectRequest(ref, object) : buildMergePatchRequest(ref, live, object);
   };
   return writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
 };
@@ -120,9 +102,9 @@ export const buildCreateBeforeCanaryTask = (context: TaskContext, change: Applic
   const { ref, action } = change;
   const logLine = `${action === 'update' ? 'Adopted' : 'Created'} ${formatObjectName(ref)}`;
   const writeEarlyObject = async (): Promise<TaskResult> => {
+    if (context.plan.helm === undefined) return writeObjectLikeKubectl(context, change, logLine);
     const desired = await loadReleaseObject(context, ref);
     if (!desired.ok) return desired.problem;
-    if (context.plan.helm === undefined) return writeObjectLikeKubectl(context, change, desired.value, logLine);
     return writeObjectLikeHelm(context, change, desired.value, logLine);
   };
   return { key: buildTaskKey('create', ref), run: writeEarlyObject };
@@ -137,16 +119,8 @@ export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }
   run: () =>
     writeWithConflictRetry(context, ref, (live) => {
       if (live === null || getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) return null;
-      const lastApplied = context.plan.helm === undefined ? readLastAppliedConfig(live) : null;
-      const next =
-        lastApplied === null
-          ? live
-          : simulateKubectlApply(withoutAnnotationKeys(lastApplied, [CREATED_BY_ANNOTATION]), live);
-      return buildMergePatchRequest(
-        ref,
-        live,
-        withoutAnnotationKeys(next, [CREATED_BY_ANNOTATION, WRITTEN_FIELDS_ANNOTATION]),
-      );
+      const next = withoutAnnotationKeys(withCreatedByAnnotation(live, null), [WRITTEN_FIELDS_ANNOTATION]);
+      return buildMergePatchRequest(ref, live, next);
     }),
 });
 
@@ -166,47 +140,9 @@ export const formatDeleteCommands = (refs: readonly ObjectRef[]): string => {
     .join('\n');
 };
 
-export const formatObjectNames = (refs: readonly ObjectRef[]): string => {
+export const formatObjectNames = (refs: readonly Pick<ObjectRef, 'kind' | 'name'>[]): string => {
   const names = refs.slice(0, MAX_LISTED_NAMES).map(({ kind, name }) => `${kind} ${name}`);
   return refs.length > MAX_LISTED_NAMES
     ? `${names.join(', ')} and ${refs.length - MAX_LISTED_NAMES} more`
     : names.join(', ');
 };
-
-export const isEveryStableOnOldVersion = async (context: TaskContext): Promise<TaskInput<boolean>> => {
-  for (const { target, stableTemplate } of context.members) {
-    const stable = await readLiveObject(context, { ...context.stable, name: target.deployment });
-    if (!stable.ok) return stable;
-    if (hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable.value)) !== stableTemplate) return ok(false);
-  }
-  return ok(true);
-};
-
-/**
- * Reports the new objects that remain after a rollback. No deletion is suggested if stable was deployed manually in the
- * meantime, because it may use them.
- */
-export const buildReportObjectsLeftByRollbackTask = (
-  context: TaskContext,
-  changes: readonly ApplicationChange[],
-): Task => ({
-  key: 'report-early-objects',
-  run: async () => {
-    const isOldVersion = await isEveryStableOnOldVersion(context);
-    if (!isOldVersion.ok) return isOldVersion.problem;
-    if (!isOldVersion.value) return TASK_DONE;
-    const results = await mapInBatches(changes, async ({ ref }) => ({
-      ref,
-      answer: await context.application.cluster.read(ref, createApiTimeoutSignal()),
-    }));
-    const remainingRefs = results
-      .filter(
-        ({ answer }) =>
-          answer.kind === 'ok' && getObjectAnnotation(answer.value, CREATED_BY_ANNOTATION) === context.rolloutId,
-      )
-      .map(({ ref }) => ref);
-    if (remainingRefs.length === 0) return TASK_DONE;
-    const text = `The new objects of this release stay, and the next release adopts them: ${formatObjectNames(remainingRefs)}. If nothing else uses them, this removes them with their data:`;
-    return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
-  },
-});

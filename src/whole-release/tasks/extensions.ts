@@ -1,10 +1,9 @@
-// Gives an existing object the release's additions before the canary starts, and takes them back after a rollback.
+// Gives an existing object the release's additions before the canary starts.
 
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import { createObjectRef, SECRET } from '../../kube/objects/objects.ts';
 import { asRecord } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
-import { ok } from '../../util/units.ts';
 import {
   ADDED_ENTRIES_ANNOTATION,
   findGeneratedSecretName,
@@ -12,7 +11,6 @@ import {
   listGeneratedSecretKeys,
   readAddedEntryIds,
   withAdditions,
-  withoutAddedEntries,
 } from '../objects/additions.ts';
 import {
   buildMergePatchRequest,
@@ -21,8 +19,7 @@ import {
   withoutAnnotationKeys,
 } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
-import { isEveryStableOnOldVersion } from './early-objects.ts';
-import { createDesiredManifestLookup } from './objects.ts';
+import { loadNextVersion } from './next-version.ts';
 import type { Task, TaskContext, TaskResult } from './task.ts';
 import {
   buildTaskKey,
@@ -35,17 +32,16 @@ import {
 } from './task.ts';
 
 const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
-  const getDesiredObject = await createDesiredManifestLookup(context, ref);
-  if (!getDesiredObject.ok) return getDesiredObject.problem;
   const buildPatch = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
-    const desired = getDesiredObject.value(live);
-    if (live === null || desired === null) return null;
-    const trial = buildMergePatchRequest(ref, live, withAdditions(live, desired), false);
+    const next = await loadNextVersion(context, ref, live);
+    if (!next.ok) return next.problem;
+    if (live === null || next.value === null) return null;
+    const trial = buildMergePatchRequest(ref, live, withAdditions(live, next.value), false);
     if (trial === null) return null;
     // Entries can only be compared once they have the API server's defaults.
     const options = { dryRun: true, signal: createApiTimeoutSignal() };
     const defaulted = await context.application.cluster.send({ ...trial, isLenient: true }, options);
-    if (defaulted.kind !== 'ok') return toTaskErrorResult(context, ref, defaulted);
+    if (defaulted.kind !== 'ok') return toTaskErrorResult(ref, defaulted);
     const extended = withAdditions(live, defaulted.value);
     const existingIds = listAdditiveEntryIds(live);
     const ids = [
@@ -95,19 +91,13 @@ export const listExtensionTasks = (context: TaskContext): readonly Task[] => {
   ];
 };
 
-/** Removes the annotation. After a rollback the entries go too, unless stable was deployed by hand and may need them. */
-export const buildEndExtensionTask = (context: TaskContext, ref: ObjectRef, isRolledBack: boolean): Task => ({
+/** Removes the annotation, and leaves the entries. */
+export const buildKeepExtensionTask = (context: TaskContext, ref: ObjectRef): Task => ({
   key: buildTaskKey('end-extension', ref),
-  title: `restore ${formatObjectName(ref)}`,
-  run: async () => {
-    const isOldVersion = isRolledBack ? await isEveryStableOnOldVersion(context) : ok(false);
-    if (!isOldVersion.ok) return isOldVersion.problem;
-    return writeWithConflictRetry(context, ref, (live) => {
+  title: `remove the annotation ${ADDED_ENTRIES_ANNOTATION} from ${formatObjectName(ref)}`,
+  run: () =>
+    writeWithConflictRetry(context, ref, (live) => {
       if (live === null || getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION) === undefined) return null;
-      const next = isOldVersion.value
-        ? withoutAddedEntries(live)
-        : withoutAnnotationKeys(live, [ADDED_ENTRIES_ANNOTATION]);
-      return buildMergePatchRequest(ref, live, next);
-    });
-  },
+      return buildMergePatchRequest(ref, live, withoutAnnotationKeys(live, [ADDED_ENTRIES_ANNOTATION]));
+    }),
 });

@@ -16,8 +16,8 @@ import {
   selectRemainingFieldConflicts,
 } from '../helm/ownership.ts';
 import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
+import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
-import { isJobOrPod } from './job-state.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
 import {
@@ -46,7 +46,7 @@ const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: 
     return giveFieldsToOwners(live, owners);
   };
   const problem = await updateManagedFields(application.cluster, ref, buildEntries, createApiTimeoutSignal());
-  return problem === null ? TASK_DONE : toTaskErrorResult(context, ref, problem);
+  return problem === null ? TASK_DONE : toTaskErrorResult(ref, problem);
 };
 
 export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>

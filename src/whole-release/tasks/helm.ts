@@ -8,7 +8,6 @@ import { isHelmPlannedLast } from '../../model/application.ts';
 import { asString, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
 import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
-import type { InstalledRevision } from '../application.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { DEFAULT_HELM_TIMEOUT_MS, ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
 import { restoreSavedDocumentsInHelmRelease } from '../helm/generated.ts';
@@ -16,14 +15,14 @@ import type { HelmRevision } from '../helm/history.ts';
 import type { RenderedManifests } from '../helm/post-renderer.ts';
 import type { AsyncHelmResult } from '../helm/program.ts';
 import { isRevisionStartedByThisAction, recoverOwnPendingRevision } from '../helm/recover.ts';
-import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
+import { getObjectAnnotation } from '../objects/apply.ts';
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
-import { isHookRetainedOnRollback, selectObjectsToKeepOnHelmRollback } from '../objects/retention.ts';
 import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation } from '../objects/workloads.ts';
-import { formatObjectName } from '../plan/compare.ts';
+import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
+import { loadUndoneRelease } from '../rollback/undone-release.ts';
 import { listManifestObjects, type ReleaseSource } from '../source.ts';
-import { findReasonToKeepObject } from './delete.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
+import { annotateStableAndRunHelm, loadRevisionContent, rollBackHelmRelease } from './helm-rollback.ts';
 import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
 import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
@@ -35,7 +34,6 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  writeWithConflictRetry,
 } from './task.ts';
 
 type HelmPlan = NonNullable<PlannedApplication['helm']>;
@@ -120,122 +118,6 @@ const loadHelmHistory = async (helm: HelmClient): Promise<TaskInput<readonly Hel
   const { rule, message } = history.problem;
   if (rule === 'program-not-installed') return problem(createTaskFailure('promote-failed', message));
   return problem({ kind: 'unreachable', why: message });
-};
-
-type RevisionContent = Pick<InstalledRevision, 'objects' | 'rollbackHooks'>;
-
-/** Loads the objects and rollback hooks of a Helm revision. Without a revision number, both lists are empty. */
-const loadRevisionContent = async (
-  context: TaskContext,
-  helm: HelmClient,
-  number: number | undefined,
-): Promise<TaskInput<RevisionContent>> => {
-  if (number === undefined) return ok({ objects: [], rollbackHooks: [] });
-  const revision = await context.application.readRevision(helm, number);
-  return revision.ok ? revision : problem({ kind: 'unreachable', why: revision.problem[0]?.message ?? '' });
-};
-
-/**
- * Annotates stable with the revision number before Helm starts, so that the next run can recognise a pending revision
- * as this action's.
- */
-const annotateStableAndRunHelm = async (
-  context: TaskContext,
-  revision: number,
-  logLine: string,
-  run: () => AsyncHelmResult<null>,
-): Promise<TaskResult> => {
-  const annotation = { [HELM_REVISION_ANNOTATION]: String(revision) };
-  const annotateResult = await writeWithConflictRetry(
-    context,
-    context.stable,
-    (live) => live && buildMergePatchRequest(context.stable, live, withAddedAnnotations(live, annotation)),
-  );
-  if (annotateResult.kind !== 'done') return annotateResult;
-  context.log(logLine);
-  const result = await run();
-  return result.ok ? TASK_DONE : createTaskFailure('promote-failed', result.problem.message);
-};
-
-/**
- * Returns the reason to skip Helm's rollback hooks, or null if they can run. Helm deletes a hook's existing object
- * before recreating it, even with `helm.sh/resource-policy: keep`, which could lose data or stop a running Job.
- */
-const findReasonToSkipRollbackHooks = async (
-  context: TaskContext,
-  hooks: readonly LiveObject[],
-): Promise<string | null> => {
-  for (const { ref, live } of hooks) {
-    const reason = isHookRetainedOnRollback(live)
-      ? 'it may hold data'
-      : await findReasonToKeepObject(context.application, live);
-    if (reason !== null)
-      return `The rollback hooks did not run. Helm would have deleted ${formatObjectName(ref)}, and ${reason}`;
-  }
-  return null;
-};
-
-interface HelmRollbackOptions {
-  readonly latest: number;
-  readonly target: number;
-  /** Returns true for additional objects that the rollback must not delete. */
-  readonly isKept: (ref: ObjectRef) => boolean;
-}
-
-/**
- * Runs `helm rollback`, with a second attempt for one Helm 3 failure. Helm 3 fails if an object to restore exists in
- * the cluster but is not in the latest revision. The failed rollback creates a revision that has the object, so the
- * second attempt can succeed.
- */
-const runHelmRollbackWithRetry = async (
-  context: TaskContext,
-  helm: HelmClient,
-  { latest, target }: HelmRollbackOptions,
-  currentContent: RevisionContent,
-  targetContent: RevisionContent,
-): Promise<TaskResult> => {
-  const hooks = await readLiveObjectsExcept(context, targetContent.rollbackHooks, []);
-  if (!hooks.ok) return hooks.problem;
-  const restoredObjects = await readLiveObjectsExcept(context, targetContent.objects, currentContent.objects);
-  if (!restoredObjects.ok) return restoredObjects.problem;
-
-  const note = await findReasonToSkipRollbackHooks(context, hooks.value);
-  const logLine = `Running helm rollback ${helm.command.release} ${target}`;
-  const invokeHelmRollback = (): AsyncHelmResult<null> => helm.rollback(target, note === null);
-  let result = await annotateStableAndRunHelm(context, latest + 1, logLine, invokeHelmRollback);
-  if (result.kind === 'failed' && restoredObjects.value.length > 0)
-    result = await annotateStableAndRunHelm(context, latest + 2, `${logLine} again`, invokeHelmRollback);
-  return result.kind === 'done' && note !== null ? { kind: 'done', note } : result;
-};
-
-/**
- * Every `helm rollback` that the action runs goes through this function, which protects objects that may hold data from
- * deletion.
- */
-const rollBackHelmRelease = async (
-  context: TaskContext,
-  helm: HelmClient,
-  rollback: HelmRollbackOptions,
-): Promise<TaskResult> => {
-  const current = await loadRevisionContent(context, helm, rollback.latest);
-  if (!current.ok) return current.problem;
-  const target = await loadRevisionContent(context, helm, rollback.target);
-  if (!target.ok) return target.problem;
-  const droppedObjects = await readLiveObjectsExcept(context, current.value.objects, target.value.objects);
-  if (!droppedObjects.ok) return droppedObjects.problem;
-
-  const retainedObjects = selectObjectsToKeepOnHelmRollback(droppedObjects.value.map(({ live }) => live));
-  const keptRefs = droppedObjects.value
-    .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
-    .map(({ ref }) => ref);
-  for (const ref of keptRefs) context.log(`Keeping ${formatObjectName(ref)}, which \`helm rollback\` would delete`);
-  const autoscaled = await readAutoscaledWorkloads(context);
-  if (!autoscaled.ok) return autoscaled.problem;
-  const result = await runWithTemporaryKeepPolicy(context, keptRefs, () =>
-    runHelmRollbackWithRetry(context, helm, rollback, current.value, target.value),
-  );
-  const correction = await correctWorkloadsAfterRollback(context, autoscaled.value);
-  return correction.kind === 'done' ? result : correction;
 };
 
 /**
@@ -325,7 +207,12 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
     return TASK_DONE;
 
   if (rollbackTo === undefined) return upgradeHelmRelease(context, helm, history.value);
-  return rollBackHelmRelease(context, helm, { latest: latest?.number ?? 0, target: rollbackTo, isKept: () => false });
+  const undone = await loadUndoneRelease(context);
+  if (!undone.ok) return undone.problem;
+  return rollBackHelmRelease(context, helm, {
+    ...{ latest: latest?.number ?? 0, target: rollbackTo, isKept: () => false },
+    ...{ installed: helmPlan.installed ?? helmPlan.revision, entries: undone.value.entries },
+  });
 };
 
 const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
@@ -400,7 +287,12 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   const createdChanges = context.plan.changes.filter(({ action, when }) => action === 'create' && when !== 'before');
   const shouldKeepObject = (ref: ObjectRef): boolean =>
     !createdChanges.some((change) => toCacheKey(change.ref) === toCacheKey(ref));
-  return rollBackHelmRelease(context, helm, { latest: latest.number, target: target.number, isKept: shouldKeepObject });
+  const recordRef = buildRollbackRecordRef(context.stable, context.rolloutId);
+  const saved = await readOpenRollbackRecord(context.application, recordRef, ['promote', 'upgrade']);
+  return rollBackHelmRelease(context, helm, {
+    ...{ latest: latest.number, target: target.number, isKept: shouldKeepObject },
+    ...{ installed: latest.number, entries: saved.kind === 'ok' ? saved.value : [] },
+  });
 };
 
 /**

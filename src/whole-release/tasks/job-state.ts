@@ -1,22 +1,19 @@
 // Reads the progress of a Job or Pod that runs as a migration or a Helm hook.
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { describeWhyPodIsPending, getJobOutcome } from '../../kube/objects/job-outcome.ts';
-import { createListRef, type KubeObject, POD, type ResourceKind } from '../../kube/objects/objects.ts';
+import { createListRef, type KubeObject, POD } from '../../kube/objects/objects.ts';
 import { getPodPhase } from '../../kube/objects/pods.ts';
 import type { JobOutcome } from '../../model/checks.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { asRecord } from '../../util/shape.ts';
 import type { Application } from '../application.ts';
-import { isJobKind } from '../objects/workloads.ts';
+import { isJobKind, isJobOrPod } from '../objects/workloads.ts';
 import { createApiTimeoutSignal } from './task.ts';
 
 export interface RunState extends Pick<JobOutcome, 'state' | 'why'> {
   /** True unless the Job or Pod has ended, or is known to be stuck before its first container starts. */
   readonly isRunning: boolean;
 }
-
-export const isJobOrPod = (type: Pick<ResourceKind, 'apiVersion' | 'kind'>): boolean =>
-  isJobKind(type) || (type.apiVersion === 'v1' && type.kind === 'Pod');
 
 /** A pod is Pending while its init containers run, and one of them may be the migration. */
 const hasStartedContainer = (pod: KubeObject): boolean =>

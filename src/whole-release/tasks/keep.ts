@@ -54,7 +54,7 @@ export const readLiveObjectsExcept = async (
   const liveObjects: LiveObject[] = [];
   for (const { ref, answer } of results) {
     if (answer.kind === 'ok') liveObjects.push({ ref, live: answer.value });
-    else if (answer.kind !== 'missing') return problem(toTaskErrorResult(context, ref, answer));
+    else if (answer.kind !== 'missing') return problem(toTaskErrorResult(ref, answer));
   }
   return ok(liveObjects);
 };

@@ -6,7 +6,7 @@ import type { KubeObject, WriteRequest } from '../../kube/objects/objects.ts';
 import type { PlannedMigration } from '../../model/application.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
-import type { Ms } from '../../util/units.ts';
+import { type Ms, ok, problem } from '../../util/units.ts';
 import { buildWriteRequestAsHelmFieldManager } from '../helm/ownership.ts';
 import {
   buildCreateObjectRequest,
@@ -15,14 +15,15 @@ import {
   getObjectAnnotation,
   withAddedAnnotations,
 } from '../objects/apply.ts';
-import { getWorkloadPodSpec, isJobKind, withWorkloadPodSpec } from '../objects/workloads.ts';
+import { getWorkloadPodSpec, isJobKind, isJobOrPod, withWorkloadPodSpec } from '../objects/workloads.ts';
 import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import type { SourceMigration } from '../source.ts';
 import { deleteObjectIfSafe, findReasonToKeepObject } from './delete.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
-import { isJobOrPod, type RunState, readMigrationRunState } from './job-state.ts';
+import { updateHookInPlace } from './hooks.ts';
+import { type RunState, readMigrationRunState } from './job-state.ts';
 import { readLiveObjectsExcept } from './keep.ts';
-import { loadReleaseSource } from './release-files.ts';
+import { loadReleaseObject, loadReleaseSource } from './release-files.ts';
 import {
   buildTaskKey,
   createTaskFailure,
@@ -30,11 +31,12 @@ import {
   TASK_DONE,
   type Task,
   type TaskContext,
+  type TaskInput,
   type TaskResult,
   writeWithConflictRetry,
 } from './task.ts';
 
-const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
+export const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
 /**
  * This annotation marks a migration Job that was changed to read the canary's temporary copies of ConfigMaps or
  * Secrets. The Job then differs from its manifest, so `kubectl apply` could not update it.
@@ -56,7 +58,7 @@ const belongsToMigration = (live: KubeObject, { mark }: PlannedMigration): boole
 const buildMigrationManifest = (
   context: TaskContext,
   { ref, mark, when }: PlannedMigration,
-  { object, origin }: SourceMigration,
+  { object, origin }: Pick<SourceMigration, 'object' | 'origin'>,
 ): KubeObject => {
   const baseObject =
     origin === 'release'
@@ -79,6 +81,24 @@ const buildMigrationManifest = (
   if (origin === 'hook') return withWorkloadPodSpec(job, podSpec);
   if (toCanonicalJson(podSpec) === toCanonicalJson(getWorkloadPodSpec(job))) return job;
   return withAddedAnnotations(withWorkloadPodSpec(job, podSpec), { [READS_COPIES_ANNOTATION]: 'true' });
+};
+
+/** The only migrations of a rollback are hooks of the earlier Helm revision. */
+export const loadMigrationManifest = async (
+  context: TaskContext,
+  migration: PlannedMigration,
+): Promise<TaskInput<KubeObject>> => {
+  if (context.plan.helm?.rollbackTo !== undefined) {
+    const hook = await loadReleaseObject(context, migration.ref);
+    return hook.ok ? ok(buildMigrationManifest(context, migration, { object: hook.value, origin: 'hook' })) : hook;
+  }
+  const source = await loadReleaseSource(context);
+  if (!source.ok) return source;
+  const sourceMigration = source.value.migrations[migration.index];
+  if (sourceMigration !== undefined) return ok(buildMigrationManifest(context, migration, sourceMigration));
+  return problem(
+    createTaskFailure('release-incomplete', `The release no longer has ${formatObjectName(migration.ref)}`),
+  );
 };
 
 /**
@@ -143,7 +163,7 @@ const startMigration = async (
   migration: PlannedMigration,
   elapsedMs: Ms,
 ): Promise<TaskResult> => {
-  const { ref, index, replaces } = migration;
+  const { ref, replaces } = migration;
   const name = formatObjectName(ref);
   const waitForEarlierDeletion = (): TaskResult =>
     buildMigrationWaitOrTimeoutResult(
@@ -176,12 +196,9 @@ const startMigration = async (
 
   // The migration's manifest is loaded before the earlier object is deleted. A workflow job that lacks the manifest
   // then fails without deleting an object that it cannot recreate.
-  const source = await loadReleaseSource(context);
-  if (!source.ok) return source.problem;
-  const sourceMigration = source.value.migrations[index];
-  if (sourceMigration === undefined)
-    return createTaskFailure('release-incomplete', `The release no longer has ${name}`);
-  const manifest = buildMigrationManifest(context, migration, sourceMigration);
+  const manifestResult = await loadMigrationManifest(context, migration);
+  if (!manifestResult.ok) return manifestResult.problem;
+  const manifest = manifestResult.value;
 
   if (reasonToKeep !== null)
     return writeWithConflictRetry(
@@ -191,6 +208,8 @@ const startMigration = async (
       `Updated the hook ${name} instead of replacing it, because ${reasonToKeep}`,
     );
   if (earlierObject !== null) {
+    const updateResult = isJobOrPod(ref) ? null : await updateHookInPlace(context, migration, manifest);
+    if (updateResult !== null) return updateResult;
     const isEarlierObject = (live: KubeObject): boolean => live.metadata.uid === earlierObject.metadata.uid;
     const deleteResult = await deleteObjectIfSafe(context, {
       ref,

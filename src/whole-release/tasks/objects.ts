@@ -1,4 +1,6 @@
 // Tasks that apply, restart or prune one object of the release.
+
+import { RELEASE_RECORD_ANNOTATION } from '../../kube/objects/last-release.ts';
 import {
   createListRef,
   type KubeObject,
@@ -6,45 +8,24 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { CONFIG_VERSION_ANNOTATION, withoutRestartMarkers } from '../../kube/objects/restarts.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../kube/objects/restarts.ts';
 import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
-import { toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
-import { ok } from '../../util/units.ts';
-import { withoutAddedEntries } from '../objects/additions.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
 import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
-  readLastAppliedConfig,
-  simulateKubectlApply,
   withAddedAnnotations,
-  withLastAppliedAnnotation,
   withSpecFields,
 } from '../objects/apply.ts';
-import { withoutServerSetFields } from '../objects/merge.ts';
-import {
-  readPreviousObjectFromAnnotation,
-  wasChangedByRelease,
-  wasSavedWithoutTemplate,
-  withPreviousVersionAnnotation,
-} from '../objects/previous.ts';
-import { RELEASE_RECORD_ANNOTATION } from '../objects/record.ts';
-import { withAutoscaledReplicas } from '../objects/replicas.ts';
-import {
-  getWorkloadPodTemplate,
-  listWorkloadImages,
-  withPinnedImages,
-  withPodTemplateAnnotation,
-  withWorkloadImages,
-} from '../objects/workloads.ts';
+import { holdsDataOfOthers } from '../objects/retention.ts';
+import { getWorkloadPodTemplate, withPodTemplateAnnotation, withWorkloadImages } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { isObjectPrunable } from '../plan/prune.ts';
+import { listCreatedRefs, loadUndoneRelease } from '../rollback/undone-release.ts';
 import { deleteObjectIfSafe } from './delete.ts';
-import {
-  describeMissingChartOrManifests,
-  loadChartOrManifestsMatchingPlan,
-  loadReleaseObject,
-} from './release-files.ts';
-import { loadRollbackEncryptionKey } from './rollback-key.ts';
+import { loadNextVersion } from './next-version.ts';
+import { describeMissingChartOrManifests, loadChartOrManifestsMatchingPlan } from './release-files.ts';
 import {
   buildTaskKey,
   createApiTimeoutSignal,
@@ -57,82 +38,8 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-/**
- * Returns a function that maps a live object to its desired content, or to null if it should stay unchanged. The
- * content comes from the release's files. For a rollback, it comes from the previous version that is saved in the live
- * object's annotation.
- */
-export const createDesiredManifestLookup = async (
-  context: TaskContext,
-  ref: ObjectRef,
-): Promise<TaskInput<(live: KubeObject | null) => KubeObject | null>> => {
-  const { undoes } = context.plan;
-  if (undoes !== undefined) {
-    const key = await loadRollbackEncryptionKey(context);
-    if (!key.ok) return key;
-    return ok((live) => {
-      const previous = live && readPreviousObjectFromAnnotation(live, { digest: undoes, key: key.value });
-      if (previous === null || !wasSavedWithoutTemplate(previous)) return previous;
-      // The restored template must be recorded as applied, or the next release could not remove its fields.
-      return withSpecFields(previous, { template: withoutRestartMarkers(getWorkloadPodTemplate(live)) });
-    });
-  }
-  const object = await loadReleaseObject(context, ref);
-  if (!object.ok) return object;
-  return ok(() => object.value);
-};
-
-/**
- * Returns the version of an object that `command: rollback` restores: its last-applied configuration, or else the live
- * object. Stable's live object is never saved. After a canary its pod template is already the new one, so the new
- * manifest is saved without a template, and the old template comes from its ReplicaSet.
- */
-const selectVersionForRollback = (
-  { stable, members }: TaskContext,
-  desired: KubeObject,
-  live: KubeObject,
-): UnknownRecord | null => {
-  const lastApplied = readLastAppliedConfig(live);
-  if (lastApplied !== null) return lastApplied;
-  if (live.kind === stable.kind) {
-    if (members.some(({ target }) => target.deployment === live.metadata.name))
-      return withSpecFields(desired, { template: null });
-    if (live.metadata.name === stable.name) return null;
-  }
-  return withoutServerSetFields(withoutAddedEntries(live));
-};
-
-/** Builds the request that applies an object and saves its previous version for `command: rollback`. */
-export const buildApplyRequest = (
-  context: TaskContext,
-  ref: ObjectRef,
-  desired: KubeObject,
-  live: KubeObject | null,
-  key: Uint8Array | null,
-): WriteRequest | null => {
-  if (live === null) return buildCreateObjectRequest(ref, withLastAppliedAnnotation(desired));
-  const { plan } = context;
-  const applied = withPinnedImages(simulateKubectlApply(desired, live), plan.pins);
-  const isAutoscaled = plan.autoscaled?.some((other) => toCacheKey(other) === toCacheKey(ref));
-  const next = isAutoscaled ? withAutoscaledReplicas(applied, live) : applied;
-  if (buildMergePatchRequest(ref, live, next) === null) return null;
-  const previous = selectVersionForRollback(context, desired, live);
-  return buildMergePatchRequest(
-    ref,
-    live,
-    withPreviousVersionAnnotation(next, live, previous, { digest: plan.digest, key }),
-  );
-};
-
 const serializeFirstReleaseRecord = ({ plan: { via, digest } }: TaskContext): string =>
   JSON.stringify({ via, digest, isFirst: true, changes: [], migrations: [] } satisfies ReleaseRecord);
-
-/** Builds a partial object that has only the images of `live`, nested as its kind requires. */
-const buildWorkloadSpecWithOnlyImages = (live: KubeObject): UnknownRecord => {
-  const containers = listWorkloadImages(live).map(({ container, image }) => ({ name: container, image }));
-  const template = { spec: { containers } };
-  return { spec: live.kind === 'CronJob' ? { jobTemplate: { spec: { template } } } : { template } };
-};
 
 /**
  * Deletes an object that is no longer in the manifests. Only a workflow job that has the manifests and the `prune`
@@ -149,7 +56,7 @@ const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
     { ...createListRef(ref, ref.namespace, selector), fieldSelector: `metadata.name=${ref.name}` },
     createApiTimeoutSignal(),
   );
-  if (listResult.kind !== 'ok') return toTaskErrorResult(context, ref, listResult);
+  if (listResult.kind !== 'ok') return toTaskErrorResult(ref, listResult);
   const match = listResult.value.find(({ metadata }) => metadata.name === ref.name);
   const isStillPrunable = (live: KubeObject): boolean =>
     live.metadata.uid === match?.metadata.uid &&
@@ -158,53 +65,53 @@ const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
   return deleteObjectIfSafe(context, { ref, shouldDelete: isStillPrunable, verb: 'Pruned' });
 };
 
+/** Deletes an object that the undone release created. The rollback record must confirm what the saved state says. */
+const deleteCreatedObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
+  const release = await loadUndoneRelease(context);
+  if (!release.ok) return release.problem;
+  const isCreated = listCreatedRefs(release.value).some((other) => toCacheKey(other) === toCacheKey(ref));
+  return deleteObjectIfSafe(context, {
+    ref,
+    shouldDelete: (live) => isCreated && !holdsDataOfOthers(live),
+    verb: 'Deleted',
+  });
+};
+
+/** Returns the object as this change leaves it, or null if it stays as it is. */
+export const loadChangedVersion = async (
+  context: TaskContext,
+  { ref, action, when, images }: ApplicationChange,
+  live: KubeObject | null,
+): Promise<TaskInput<KubeObject | null>> => {
+  if (action === 'restart' || images !== undefined) {
+    if (live === null)
+      return problem(createTaskFailure('release-incomplete', `${formatObjectName(ref)} no longer exists`));
+    if (images !== undefined) return ok(withWorkloadImages(live, images));
+    return ok(withPodTemplateAnnotation(live, CONFIG_VERSION_ANNOTATION, context.rolloutId));
+  }
+  const next = await loadNextVersion(context, ref, live);
+  if (!next.ok || next.value === null || live === null) return next;
+  // Only the promotion writes the pod template that the canary has tested.
+  const isPromoted = when === 'canary' && ref.kind === context.stable.kind && context.plan.helm === undefined;
+  return isPromoted ? ok(withSpecFields(next.value, { template: getWorkloadPodTemplate(live) })) : next;
+};
+
 const LOG_VERB_BY_ACTION = { create: 'Created', update: 'Applied', restart: 'Restarted' } as const;
 
-const applyPlannedChange = async (
-  context: TaskContext,
-  { ref, action, images }: ApplicationChange,
-): Promise<TaskResult> => {
-  if (action === 'delete') return pruneObject(context, ref);
-  const { plan, stable, rolloutId } = context;
-  const missingResult = createTaskFailure('release-incomplete', `${formatObjectName(ref)} no longer exists`);
-  const writeAndLogChange = (
-    buildRequest: (live: KubeObject | null) => WriteRequest | TaskResult | null,
-  ): Promise<TaskResult> =>
-    writeWithConflictRetry(context, ref, buildRequest, `${LOG_VERB_BY_ACTION[action]} ${formatObjectName(ref)}`);
-  if (action === 'restart')
-    return writeAndLogChange((live) => {
-      if (live === null) return missingResult;
-      return buildMergePatchRequest(ref, live, withPodTemplateAnnotation(live, CONFIG_VERSION_ANNOTATION, rolloutId));
-    });
-  if (images !== undefined)
-    return writeAndLogChange((live) => {
-      if (live === null) return missingResult;
-      const next = withWorkloadImages(live, images);
-      if (buildMergePatchRequest(ref, live, next) === null) return null;
-      return buildMergePatchRequest(
-        ref,
-        live,
-        withPreviousVersionAnnotation(next, live, buildWorkloadSpecWithOnlyImages(live), {
-          digest: plan.digest,
-          key: null,
-        }),
-      );
-    });
-
-  const getDesiredObject = await createDesiredManifestLookup(context, ref);
-  if (!getDesiredObject.ok) return getDesiredObject.problem;
-  const key = await loadRollbackEncryptionKey(context);
-  if (!key.ok) return key.problem;
-  return writeAndLogChange((live) => {
-    const isUndone = live !== null && plan.undoes !== undefined && wasChangedByRelease(live, plan.digest);
-    if (isUndone) return null;
-    const desired = getDesiredObject.value(live);
-    if (desired === null) return null;
-    const isNewStable = live === null && ref.kind === stable.kind && ref.name === stable.name;
-    if (!isNewStable) return buildApplyRequest(context, ref, desired, live, key.value);
+const applyPlannedChange = (context: TaskContext, change: ApplicationChange): Promise<TaskResult> => {
+  const { ref, action } = change;
+  const { plan, stable } = context;
+  if (action === 'delete') return (plan.undoes === undefined ? pruneObject : deleteCreatedObject)(context, ref);
+  const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
+    const next = await loadChangedVersion(context, change, live);
+    if (!next.ok) return next.problem;
+    if (next.value === null) return null;
+    if (live !== null) return buildMergePatchRequest(ref, live, next.value);
+    if (ref.kind !== stable.kind || ref.name !== stable.name) return buildCreateObjectRequest(ref, next.value);
     const record = { [RELEASE_RECORD_ANNOTATION]: serializeFirstReleaseRecord(context) };
-    return buildCreateObjectRequest(ref, withAddedAnnotations(withLastAppliedAnnotation(desired), record));
-  });
+    return buildCreateObjectRequest(ref, withAddedAnnotations(next.value, record));
+  };
+  return writeWithConflictRetry(context, ref, buildRequest, `${LOG_VERB_BY_ACTION[action]} ${formatObjectName(ref)}`);
 };
 
 export const buildApplyChangeTask = (context: TaskContext, change: ApplicationChange): Task => ({

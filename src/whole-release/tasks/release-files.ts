@@ -10,6 +10,9 @@ import { ok, problem } from '../../util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import { correctRevisionObjects } from '../rollback/helm-revision.ts';
+import type { ReplacedObject } from '../rollback/replaced.ts';
+import { loadUndoneRelease } from '../rollback/undone-release.ts';
 import {
   hasSameReleaseDigest,
   listConfigHooks,
@@ -130,6 +133,48 @@ export const loadReleaseSource = async (context: TaskContext): Promise<TaskInput
   return ok(context.plan.helm?.guardsHooks ? withHooksAsMigrations(source) : source);
 };
 
+/** Corrects a revision for the cluster as it is now. `entries` has what the revision's successor replaced. */
+export const correctRevision = async (
+  context: TaskContext,
+  helm: HelmClient,
+  revision: number,
+  installed: readonly KubeObject[],
+  entries: readonly ReplacedObject[],
+): Promise<TaskInput<readonly KubeObject[]>> => {
+  const { application, stable } = context;
+  const target = await application.readRevision(helm, revision);
+  const rollback = { application, namespace: stable.namespace, release: helm.command.release, revision };
+  const objects = target.ok
+    ? await correctRevisionObjects({ ...rollback, objects: target.value.objects, installed, entries })
+    : target;
+  if (objects.ok) return objects;
+  const { code = 'cluster-unreachable', message = '' } = objects.problem[0] ?? {};
+  return problem(
+    code === 'cluster-unreachable' ? { kind: 'unreachable', why: message } : createTaskFailure(code, message),
+  );
+};
+
+const loadCorrectedRevision = async (
+  context: TaskContext,
+  helm: HelmClient,
+  revision: number,
+): Promise<TaskInput<readonly KubeObject[]>> => {
+  const { correctedRevisions } = context.application;
+  const cachedObjects = correctedRevisions.get(revision);
+  if (cachedObjects !== undefined) return ok(cachedObjects);
+  const release = await loadUndoneRelease(context);
+  if (!release.ok) return release;
+  const objects = await correctRevision(
+    context,
+    helm,
+    revision,
+    await loadInstalledObjects(context),
+    release.value.entries,
+  );
+  if (objects.ok) correctedRevisions.set(revision, objects.value);
+  return objects;
+};
+
 /** Loads the objects from the release's files or, for a Helm rollback, from the target revision. */
 export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInput<readonly KubeObject[]>> => {
   const rollbackRevision = context.plan.helm?.rollbackTo;
@@ -141,14 +186,17 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
   const helm = findHelmClientForPlannedRelease(context);
   if (helm !== null) {
     const revision = await context.application.readRevision(helm, rollbackRevision);
-    if (revision.ok) return ok([...revision.value.configHooks, ...revision.value.objects]);
+    if (revision.ok) {
+      const objects = await loadCorrectedRevision(context, helm, rollbackRevision);
+      return objects.ok ? ok([...revision.value.lastingHooks, ...objects.value]) : objects;
+    }
   }
   return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
 };
 
-/** Loads the objects of the Helm revision that was the latest at planning. The list is empty if there is none. */
+/** Loads the objects of the Helm revision that ran at planning. The list is empty if there is none. */
 export const loadInstalledObjects = async (context: TaskContext): Promise<readonly KubeObject[]> => {
-  const revision = context.plan.helm?.revision ?? 0;
+  const revision = context.plan.helm?.installed ?? context.plan.helm?.revision ?? 0;
   const helm = revision === 0 ? null : findHelmClientForPlannedRelease(context);
   const installed = helm === null ? null : await context.application.readRevision(helm, revision);
   return installed?.ok ? installed.value.objects : [];

@@ -1,12 +1,32 @@
-// The task that writes the release record, an annotation on stable that lists the objects of the release. See
-// objects/record.ts.
+// The task that describes the release in an annotation on stable. See objects/record.ts.
 
-import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
-import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
-import { buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
-import { computePodTemplateDigest, RELEASE_RECORD_ANNOTATION, readReleaseRecord } from '../objects/record.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../../kube/objects/last-release.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import {
+  type ApplicationChange,
+  isRollbackPlan,
+  MAX_ANNOTATED_CHANGES,
+  type ReleaseRecord,
+  type RollbackRecordRef,
+} from '../../model/application.ts';
+import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
+import {
+  computePodTemplateDigest,
+  computeVersionDigest,
+  HELM_REVISION_ANNOTATION,
+  parseReleaseRecord,
+  readReleaseRecord,
+} from '../objects/record.ts';
+import { buildRollbackRecordRef, hasRecordedStep, toRollbackRecordRef } from '../rollback/record-store.ts';
 import type { TaskResult } from './task.ts';
-import { buildTaskKey, TASK_DONE, type Task, type TaskContext, writeWithConflictRetry } from './task.ts';
+import {
+  buildTaskKey,
+  readLiveObject,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+  writeWithConflictRetry,
+} from './task.ts';
 
 /**
  * Converts a change to its entry in the annotation on stable that lists the release's changes. An object that a
@@ -18,35 +38,74 @@ const toReleaseRecordEntry = ({ ref, action, when }: ApplicationChange): Release
   when,
 });
 
-/**
- * Writes the annotation on stable that lists the release's changes. If the same release is run again, the first run's
- * changes stay listed, because the second run finds them already applied and no longer plans them.
- */
-const buildReleaseRecord = (context: TaskContext, live: KubeObject): ReleaseRecord => {
-  const { via, digest, isFirst, changes, migrations, keptConfig, keyOwner, staleReaders, previousBuilds } =
-    context.plan;
+/** What this attempt of the release has made. */
+interface Attempt {
+  readonly records: readonly RollbackRecordRef[];
+  /** The Helm revision that it made. Null if its record lacks what Helm replaced. */
+  readonly helmRevision: number | null;
+}
+
+const describeStable = ({ plan, application }: TaskContext, live: KubeObject): Partial<ReleaseRecord> => ({
+  template: computePodTemplateDigest(live),
+  promotedAt: Math.round(application.clock.now()),
+  ...(plan.via === 'apply' && { version: computeVersionDigest(live) }),
+});
+
+const joinRecords = (
+  earlier: readonly RollbackRecordRef[] = [],
+  own: readonly RollbackRecordRef[],
+): RollbackRecordRef[] => [...earlier.filter(({ name }) => !own.some((record) => record.name === name)), ...own];
+
+/** Returns the record that a rollback has undone, or that an earlier attempt of it has left. */
+const findUndoneRecord = ({ plan }: TaskContext, live: KubeObject): ReleaseRecord | null => {
+  const record = parseReleaseRecord(live);
+  const digests = [plan.undoes, plan.helm?.undoes, plan.digest];
+  return isRollbackPlan(plan) && record !== null && digests.includes(record.digest) ? record : null;
+};
+
+/** Until a rollback is complete, the undone release stays on record, so that the next rollback does not reverse it. */
+const buildOpenRollbackRecord = (context: TaskContext, live: KubeObject, attempt: Attempt): ReleaseRecord => {
+  const { via, digest, undoes = digest, helm } = context.plan;
+  const undone = findUndoneRecord(context, live) ?? { via, digest: undoes, changes: [], migrations: [] };
+  const { isComplete: _wasComplete, ...record }: ReleaseRecord = undone;
+  const records = joinRecords(record.openRollback?.records, attempt.records);
+  const openRollback = { records, ...(helm?.rollbackTo !== undefined && { revision: helm.rollbackTo }) };
+  return { ...record, ...describeStable(context, live), openRollback };
+};
+
+/** If a release is run again to complete it, the changes of the first attempt stay on record. */
+const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Attempt): ReleaseRecord => {
+  const { via, digest, isFirst, changes, migrations, keptConfig, staleReaders, previousBuilds, helm } = context.plan;
   const oldRecord = readReleaseRecord(live);
   if (context.plan.runsOnlyJobs && oldRecord !== null) {
     const { isComplete: _wasComplete, ...keptRecord } = oldRecord;
     return { ...keptRecord, jobsDigest: digest };
   }
-  const earlierChanges = oldRecord?.digest === digest ? oldRecord.changes : [];
-  const untested = context.plan.untested ?? (oldRecord?.digest === digest ? oldRecord.untested : undefined);
+  const isSameRelease = oldRecord?.digest === digest && oldRecord.openRollback === undefined;
+  const earlier = isSameRelease && oldRecord.isComplete !== true ? oldRecord : null;
+  const earlierChanges = earlier?.changes ?? [];
+  const earlierRecords = earlier?.rollbackRecords ?? findUndoneRecord(context, live)?.openRollback?.records;
+  const untested = context.plan.untested ?? (isSameRelease ? oldRecord.untested : undefined);
   const addedChanges = changes.filter(
     (change) => !earlierChanges.some(({ ref }) => buildTaskKey('', ref) === buildTaskKey('', change.ref)),
   );
+  // No changes are listed for Helm, which has its own history, or for a first release, which has nothing to roll back to.
+  const listedChanges = via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges];
   return {
-    ...{ via, digest, template: computePodTemplateDigest(live) },
-    // No changes are recorded for Helm, which has its own history, or for a first release, which has nothing to
-    // roll back to.
-    changes:
-      via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges].slice(0, 500).map(toReleaseRecordEntry),
+    ...{ via, digest, ...describeStable(context, live) },
+    changes: listedChanges.slice(0, MAX_ANNOTATED_CHANGES).map(toReleaseRecordEntry),
     migrations: migrations
       .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
       .map(({ ref }) => `Job ${ref.name}`),
+    rollbackRecords: joinRecords(earlierRecords, attempt.records),
+    ...(helm &&
+      attempt.helmRevision !== null && {
+        revisions: { own: attempt.helmRevision, earlier: earlier?.revisions?.earlier ?? helm.revision },
+      }),
     ...(keptConfig !== undefined && { keptConfig }),
     ...(context.plan.group !== undefined && { group: context.plan.group }),
-    ...(keyOwner !== undefined && { keyOwner }),
+    // A release that version 1.0.0 began has annotations that need its key.
+    ...(context.plan.keyOwner !== undefined && { keyOwner: context.plan.keyOwner }),
     ...(untested !== undefined && { untested }),
     ...(staleReaders !== undefined && { staleReaders }),
     ...(previousBuilds !== undefined && { previousBuilds }),
@@ -54,25 +113,41 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject): ReleaseReco
   };
 };
 
-const writeReleaseRecord = (context: TaskContext, deployment: ObjectRef, isComplete: boolean): Promise<TaskResult> =>
-  writeWithConflictRetry(context, deployment, (live) => {
-    if (live === null) return null;
-    const record: ReleaseRecord = { ...buildReleaseRecord(context, live), ...(isComplete && { isComplete }) };
-    return buildMergePatchRequest(
-      deployment,
-      live,
-      withAddedAnnotations(live, { [RELEASE_RECORD_ANNOTATION]: JSON.stringify(record) }),
-    );
-  });
+const writeReleaseRecords = async (context: TaskContext, isComplete: boolean): Promise<TaskResult> => {
+  const { plan, stable, rolloutId } = context;
+  const index = await readLiveObject(context, buildRollbackRecordRef(stable, rolloutId));
+  if (!index.ok) return index.problem;
+  const liveStable = await readLiveObject(context, stable);
+  if (!liveStable.ok) return liveStable.problem;
+  const hasHelmWrites = index.value !== null && hasRecordedStep(index.value, 'upgrade');
+  const attempt = {
+    records: index.value === null ? [] : [toRollbackRecordRef(index.value)],
+    helmRevision: hasHelmWrites ? Number(getObjectAnnotation(liveStable.value, HELM_REVISION_ANNOTATION)) || 0 : null,
+  };
+  const buildRecord = (live: KubeObject): ReleaseRecord => {
+    if (isComplete) return { ...buildReleaseRecord(context, live, attempt), isComplete };
+    return (isRollbackPlan(plan) ? buildOpenRollbackRecord : buildReleaseRecord)(context, live, attempt);
+  };
+  // The next release reads the first Deployment's record, so that one is written last.
+  for (const name of plan.group?.toReversed() ?? [stable.name]) {
+    const ref = { ...stable, name };
+    const result = await writeWithConflictRetry(context, ref, (live) => {
+      // A job that repeats this task would take the completed record for that of an earlier release.
+      const record = parseReleaseRecord(live);
+      if (
+        live === null ||
+        (record?.isComplete && record.rollbackRecords?.some((other) => other.name === index.value?.metadata.name))
+      )
+        return null;
+      const annotation = { [RELEASE_RECORD_ANNOTATION]: JSON.stringify(buildRecord(live)) };
+      return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotation));
+    });
+    if (result.kind !== 'done') return result;
+  }
+  return TASK_DONE;
+};
 
 export const buildWriteReleaseRecordTask = (context: TaskContext, isComplete: boolean): Task => ({
   key: isComplete ? 'complete' : 'record',
-  run: async () => {
-    // The next release reads the first Deployment's record, so that one is written last.
-    for (const name of context.plan.group?.toReversed() ?? [context.stable.name]) {
-      const result = await writeReleaseRecord(context, { ...context.stable, name }, isComplete);
-      if (result.kind !== 'done') return result;
-    }
-    return TASK_DONE;
-  },
+  run: () => writeReleaseRecords(context, isComplete),
 });

@@ -11,7 +11,9 @@ import type {
 } from '../../model/application.ts';
 import { isHelmPlannedLast } from '../../model/application.ts';
 import type { PortChange } from '../../model/service-ports.ts';
-import { isRollingWorkloadKind } from '../objects/workloads.ts';
+import { isJobOrPod, isRollingWorkloadKind } from '../objects/workloads.ts';
+import { buildDeleteUnusedRecordsTask, listSaveReplacedObjectsTasks } from '../rollback/save.ts';
+import { listChangeWrites, listHookWrites, listPromotionWrites } from '../rollback/upcoming-writes.ts';
 import { buildRetargetServiceTask, buildSetChartStrategyTask } from './before-stable.ts';
 import { buildConfigBackupRef, buildRevertChartConfigTask, listPromoteChartConfigTasks } from './chart-config.ts';
 import {
@@ -21,15 +23,11 @@ import {
   buildPromoteConfigCopyTask,
   buildRevertConfigTask,
 } from './config-copies.ts';
-import {
-  buildCreateBeforeCanaryTask,
-  buildRemoveCreatedByAnnotationTask,
-  buildReportObjectsLeftByRollbackTask,
-} from './early-objects.ts';
-import { buildEndExtensionTask, listExtensionTasks } from './extensions.ts';
+import { buildCreateBeforeCanaryTask, buildRemoveCreatedByAnnotationTask } from './early-objects.ts';
+import { buildKeepExtensionTask, listExtensionTasks } from './extensions.ts';
 import { buildHandOverTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
-import { isJobOrPod } from './job-state.ts';
+import { buildDropOldHookEntriesTask, listEarlyHooks } from './hooks.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
 import {
   buildAwaitEarlierHooksTask,
@@ -39,14 +37,14 @@ import {
 } from './migrations.ts';
 import { buildApplyChangeTask } from './objects.ts';
 import { buildAwaitReadyTask } from './readiness.ts';
+import { listUndoEarlyWritesTasks } from './rejection.ts';
 import {
   buildGeneratedValuesSecretRef,
   buildSaveGeneratedValuesTask,
   shouldSaveGeneratedValues,
 } from './release-files.ts';
 import { buildWriteReleaseRecordTask } from './release-record.ts';
-import { buildCreateRollbackKeyTask } from './rollback-key.ts';
-import { buildTaskKey, type Task, type TaskContext, undoingOnFailure } from './task.ts';
+import { buildTaskKey, createTaskFailure, type Task, type TaskContext, undoingOnFailure } from './task.ts';
 
 const listChangesInPhases = (
   { plan }: TaskContext,
@@ -109,6 +107,7 @@ const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
   for (const copy of context.plan.copies) tasks.push(buildCreateConfigCopyTask(context, copy));
   for (const ref of listWorkloadsToAwait(earlyChanges))
     tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
+  tasks.push(...listSaveReplacedObjectsTasks(context, 'prepare', listHookWrites(context)));
   tasks.push(...listAwaitHelmHooksTasks(context), ...listMigrationPhaseTasks(context, 'before'));
   for (const change of newServices) tasks.push(buildCreateBeforeCanaryTask(context, change));
   for (const { ref } of newServices) tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
@@ -118,22 +117,33 @@ const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
 const listHelmTasks = (context: TaskContext): readonly Task[] => {
   const { helm } = context.plan;
   if (helm === undefined) return [];
-  return [buildHandOverTask(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
+  // Helm's history tells what a rollback creates and deletes, and a restart is no change of the user's.
+  const changes = context.plan.changes.filter(
+    ({ action, when }) => when !== 'before' && action !== 'create' && action !== 'restart',
+  );
+  return [
+    ...listSaveReplacedObjectsTasks(context, 'upgrade', listChangeWrites(context, changes)),
+    buildHandOverTask(context, 'promote'),
+    ...listHelmUpgradeTasks(context, helm),
+  ];
 };
 
 const listPromoteConfigTasks = (context: TaskContext): readonly Task[] => {
-  const { helm, via, isFirst } = context.plan;
-  if (helm !== undefined)
+  if (context.plan.helm !== undefined)
     return listOwnChartConfig(context).flatMap((copy) => listPromoteChartConfigTasks(context, copy));
-  const configTasks = listCanaryConfigCopies(context).map((copy) => buildPromoteConfigCopyTask(context, copy));
-  return via === 'apply' && isFirst !== true ? [buildCreateRollbackKeyTask(context), ...configTasks] : configTasks;
+  return listCanaryConfigCopies(context).map((copy) => buildPromoteConfigCopyTask(context, copy));
 };
 
 const listPromoteTasks = (context: TaskContext, { started }: ApplicationProgress): readonly Task[] => {
   const runsHelmLast = isHelmPlannedLast(context.plan);
   // Once Helm has begun, it alone writes the chart's objects.
   if ('helm' in started) return listHelmTasks(context);
+  const writesStable = context.plan.helm === undefined || runsHelmLast;
+  const writes = writesStable
+    ? listPromotionWrites(context, listCanaryConfigCopies(context), listOwnPortChanges(context))
+    : [];
   const tasks = [
+    ...listSaveReplacedObjectsTasks(context, 'promote', writes),
     ...(runsHelmLast ? listStableRefs(context).map((ref) => buildSetChartStrategyTask(context, ref)) : []),
     ...listPromoteConfigTasks(context),
     ...listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'promote')),
@@ -166,7 +176,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   const recordTask = buildWriteReleaseRecordTask(context, false);
   if (failure !== undefined) return [recordTask];
 
-  const { via } = context.plan;
+  const { via, unrestored } = context.plan;
   const isAppliedByAction = ({ action }: ApplicationChange): boolean => via !== 'helm' || action === 'restart';
   // The promotion wrote only stable's pod template, so the rest of its manifest is applied here.
   const stableChanges =
@@ -175,7 +185,20 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   const awaitedChanges = isHelmPlannedLast(context.plan)
     ? listChangesInPhases(context, 'canary', 'after')
     : listChangesInPhases(context, 'after');
+  const recordedChanges =
+    via === 'helm'
+      ? []
+      : [
+          ...listChangesInPhases(context, 'before'),
+          ...stableChanges,
+          ...listChangesInPhases(context, 'after'),
+          ...listChangesInPhases(context, 'last'),
+        ];
+  const failureTasks: Task[] = [];
+  if (unrestored !== undefined)
+    failureTasks.push({ key: 'unrestored', run: async () => createTaskFailure('release-incomplete', unrestored) });
   return [
+    ...listSaveReplacedObjectsTasks(context, 'finish', listChangeWrites(context, recordedChanges)),
     recordTask,
     ...listChangesInPhases(context, 'before').map((change) => buildRemoveCreatedByAnnotationTask(context, change)),
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
@@ -186,9 +209,15 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
     ...listMigrationPhaseTasks(context, 'after'),
+    ...failureTasks,
     buildWriteReleaseRecordTask(context, true),
   ];
 };
+
+const listKeepEarlyWritesTasks = (context: TaskContext): readonly Task[] => [
+  ...(context.plan.extensions ?? []).map((ref) => buildKeepExtensionTask(context, ref)),
+  ...listEarlyHooks(context).map(({ ref }) => buildDropOldHookEntriesTask(context, ref)),
+];
 
 const listCleanUpTasks = (
   context: TaskContext,
@@ -196,13 +225,11 @@ const listCleanUpTasks = (
   isRolledBack: boolean,
 ): readonly Task[] => {
   const { copies, migrations, helm, changes } = context.plan;
-  const earlyChanges = listChangesInPhases(context, 'before');
-  const tasks = copies.map(({ kind, copy }) =>
-    buildDeleteTemporaryConfigTask(context, buildConfigMapOrSecretRef(context, kind, copy)),
-  );
+  const tasks = [...(isRolledBack ? listUndoEarlyWritesTasks(context) : listKeepEarlyWritesTasks(context))];
+  for (const { kind, copy } of copies)
+    tasks.push(buildDeleteTemporaryConfigTask(context, buildConfigMapOrSecretRef(context, kind, copy)));
   for (const copy of listOwnChartConfig(context))
     tasks.push(buildDeleteTemporaryConfigTask(context, buildConfigBackupRef(context, copy)));
-  for (const ref of context.plan.extensions ?? []) tasks.push(buildEndExtensionTask(context, ref, isRolledBack));
   if (shouldSaveGeneratedValues(context))
     tasks.push(buildDeleteTemporaryConfigTask(context, buildGeneratedValuesSecretRef(context)));
   tasks.push(
@@ -212,12 +239,13 @@ const listCleanUpTasks = (
     const possiblyKeptChanges = changes.filter(
       ({ action, when }) => when === 'before' || action === 'create' || action === 'delete',
     );
-    tasks.push(...possiblyKeptChanges.map(({ ref }) => buildRemoveKeepPolicyTask(context, ref)));
+    for (const ref of [...possiblyKeptChanges.map(({ ref }) => ref), ...(helm.kept ?? [])])
+      tasks.push(buildRemoveKeepPolicyTask(context, ref));
   }
   tasks.push(buildHandOverTask(context, 'clean-up', isRolledBack));
+  tasks.push(buildDeleteUnusedRecordsTask(context));
   if (!isRolledBack) return tasks;
 
-  if (earlyChanges.length > 0) tasks.push(buildReportObjectsLeftByRollbackTask(context, earlyChanges));
   const startedMigrations = migrations
     .filter((migration) => isJobOrPod(migration.ref) && buildStartMigrationTaskKey(migration) in started)
     .map(({ ref }) => `${ref.kind} ${ref.name}`);

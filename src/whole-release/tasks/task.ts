@@ -57,7 +57,7 @@ export const createApiTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_
 export const buildTaskKey = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;
 
-export const toTaskErrorResult = (_context: TaskContext, ref: ObjectRef, error: CallProblem): TaskResult => {
+export const toTaskErrorResult = (ref: ObjectRef, error: CallProblem): TaskResult => {
   const text = `${formatObjectName(ref)}: ${error.message}`;
   if (error.kind === 'forbidden') return createTaskFailure('forbidden', text);
   return error.kind === 'invalid' ? createTaskFailure('refused-by-cluster', text) : { kind: 'unreachable', why: text };
@@ -71,7 +71,7 @@ export const readLiveObject = async (context: TaskContext, ref: ObjectRef): Prom
   const result = await context.application.cluster.read(ref, createApiTimeoutSignal());
   if (result.kind === 'ok') return ok(result.value);
   if (result.kind === 'missing') return ok(null);
-  return problem(toTaskErrorResult(context, ref, result));
+  return problem(toTaskErrorResult(ref, result));
 };
 
 const MAX_CONFLICT_RETRIES = 5;
@@ -106,8 +106,7 @@ export const writeWithConflictRetry = async (
       return TASK_DONE;
     }
     if (result.kind === 'missing' && request.verb === 'delete') return TASK_DONE;
-    if (result.kind !== 'conflict' || conflictCount >= MAX_CONFLICT_RETRIES)
-      return toTaskErrorResult(context, ref, result);
+    if (result.kind !== 'conflict' || conflictCount >= MAX_CONFLICT_RETRIES) return toTaskErrorResult(ref, result);
   }
 };
 

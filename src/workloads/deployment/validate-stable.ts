@@ -103,8 +103,8 @@ const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): stri
  * because it also compares the canary with stable.
  */
 const buildUnhealthyStableAdvice = (discovery: Discovery): string => {
-  const { version, namespace, deployment } = discovery.request;
-  if (version.kind === 'previous')
+  const { isRollback, namespace, deployment } = discovery.request;
+  if (isRollback)
     return `Canary steps need a healthy stable. To restore the previous version immediately, set \`skip-analysis: true\`. In the middle of a rolling update, run \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
   return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';
 };
@@ -126,10 +126,9 @@ const findStableHealthProblem = (discovery: Discovery, stable: Deployment): Heal
       `has ${status.ready} of ${replicas} pods ready, ${status.available} available`,
       buildUnhealthyStableAdvice(discovery),
     ];
-  const advice =
-    discovery.request.version.kind === 'previous'
-      ? buildUnhealthyStableAdvice(discovery)
-      : 'Wait for it to finish, or undo it.';
+  const advice = discovery.request.isRollback
+    ? buildUnhealthyStableAdvice(discovery)
+    : 'Wait for it to finish, or undo it.';
   return ['stable-rolling-out', `is in the middle of a rollout: ${countsText}`, advice];
 };
 
@@ -138,7 +137,7 @@ const findStableHealthProblem = (discovery: Discovery, stable: Deployment): Heal
  * false for `command: rollback`, which does not wait.
  */
 const mayStableBecomeReadyByItself = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
-  request.version.kind !== 'previous' && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
+  !request.isRollback && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
 /** Checks that stable is running and ready, and is not paused, terminating or in the middle of a rolling update. */
 export const checkStableHealth = (discovery: Discovery, stable: Deployment): readonly Finding[] => {

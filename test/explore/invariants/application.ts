@@ -100,7 +100,7 @@ const dataIsNeverDeleted: Invariant = {
   description: "the application's PersistentVolumeClaims and Secrets are never deleted",
   findViolation: ({ versions }) =>
     findFirstViolation(versions, ({ kind, name, object, byHand }) => {
-      const isData = kind === 'PersistentVolumeClaim' || (kind === 'Secret' && !name.includes('-canary-'));
+      const isData = kind === 'PersistentVolumeClaim' || (kind === 'Secret' && !/-(?:canary|rollback)-/.test(name));
       return isData && object === null && !byHand ? `${kind} ${name} was deleted` : null;
     }),
 };

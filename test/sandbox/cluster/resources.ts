@@ -69,6 +69,12 @@ export const API_RESOURCES: readonly ApiResource[] = [
     returnsDeleted: true,
     topFields: [...TOP_LEVEL_FIELDS, 'secrets', 'imagePullSecrets', 'automountServiceAccountToken'],
   }),
+  defineResource('rbac.authorization.k8s.io', 'v1', 'roles', 'Role', {
+    topFields: ['apiVersion', 'kind', 'metadata', 'rules'],
+  }),
+  defineResource('rbac.authorization.k8s.io', 'v1', 'rolebindings', 'RoleBinding', {
+    topFields: ['apiVersion', 'kind', 'metadata', 'roleRef', 'subjects'],
+  }),
   defineResource('apps', 'v1', 'deployments', 'Deployment', {
     status: true,
     generation: 'spec-and-annotations',

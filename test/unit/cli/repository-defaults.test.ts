@@ -10,9 +10,9 @@ import { formatWorkflowExpression } from '../../../src/config/inputs/input-defin
 import { createSecretMasker } from '../../../src/config/secrets/masker.ts';
 import { readRunContext } from '../../../src/github/context.ts';
 import type { ConnectedCluster } from '../../../src/kube/client/cluster.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../../../src/kube/objects/last-release.ts';
 import type { ObjectRef } from '../../../src/kube/objects/objects.ts';
 import { ok } from '../../../src/util/units.ts';
-import { RELEASE_RECORD_ANNOTATION } from '../../../src/whole-release/objects/record.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

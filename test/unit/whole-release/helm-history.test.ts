@@ -1,6 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { findHelmRollbackTarget, parseHelmRevision } from '../../../src/whole-release/helm/history.ts';
+import {
+  findEarlierLiveRevision,
+  type HelmRevision,
+  parseHelmRevision,
+} from '../../../src/whole-release/helm/history.ts';
 
 const OPERATIONS = ['upgrade', 'failed upgrade', 'killed upgrade', 'rollback', 'failed rollback'];
 
@@ -39,14 +43,17 @@ const simulateHelmHistory = (operations: readonly (readonly [string, number])[])
   return history;
 };
 
-test('a Helm rollback targets the last revision that was live and differs from the latest', () => {
+test('a Helm rollback targets the revision that was live before the last live one', () => {
   const anyOperations = fc.array(fc.tuple(fc.constantFrom(...OPERATIONS), fc.nat(9)), { maxLength: 10 });
   fc.assert(
     fc.property(anyOperations, (sequence) => {
       const history = simulateHelmHistory(sequence);
-      const expected = history.findLast(({ wasLive, content }) => wasLive && content !== history.at(-1)?.content);
+      const current = history.findLast(({ wasLive }) => wasLive);
+      const expected = history.findLast(({ wasLive, content }) => wasLive && content !== current?.content);
+      const revisions = history.map(parseHelmRevision);
+      const live = revisions.findLast(({ wasLive }) => wasLive) as HelmRevision;
 
-      expect(findHelmRollbackTarget(history.map(parseHelmRevision))?.number).toBe(expected?.revision);
+      expect(findEarlierLiveRevision(revisions, live)?.number).toBe(expected?.revision);
     }),
     { numRuns: 1_000 },
   );

@@ -6,10 +6,11 @@ import { hashManifestTemplate } from '../../../kube/objects/manifest.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { withoutConfigVersion, withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
 import type { ContainerImage } from '../../../model/plan.ts';
+import { asRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { getReplicaSetRevision } from '../canary/version-objects.ts';
 import { formatLabelPairs, listMissingSelectorLabels } from '../find-service.ts';
-import { type Discovery, listOwnedReplicaSets } from '../read/discovery.ts';
+import { type Discovery, getControllerUid } from '../read/discovery.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
 import { type Deployment, toJson } from '../read/shape.ts';
 import { areTemplatesSameVersion, readReplicaSetTemplate, withPodTemplate } from '../read/template.ts';
@@ -54,11 +55,13 @@ const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment
  * Finds stable's newest ReplicaSet whose version differs from the current one. ReplicaSets of a promotion that was
  * undone are skipped.
  */
-const findPreviousReplicaSet = (discovery: Discovery, stable: Deployment): KubeObject | null => {
-  const { abandoned = [] } = parseLastReleaseAnnotation(stable.object);
-  const [newest] = listOwnedReplicaSets(stable, discovery.replicaSets)
+export const findPreviousReplicaSet = (stable: KubeObject, replicaSets: readonly KubeObject[]): KubeObject | null => {
+  const { abandoned = [] } = parseLastReleaseAnnotation(stable);
+  const template = asRecord(asRecord(stable['spec'])['template']);
+  const [newest] = replicaSets
+    .filter((replicaSet) => getControllerUid(replicaSet) === stable.metadata.uid)
     .filter(({ metadata }) => !abandoned.includes(metadata.name))
-    .filter((replicaSet) => !areTemplatesSameVersion(readReplicaSetTemplate(replicaSet), stable.template))
+    .filter((replicaSet) => !areTemplatesSameVersion(readReplicaSetTemplate(replicaSet), template))
     .sort((a, b) => getReplicaSetRevision(b) - getReplicaSetRevision(a));
   return newest ?? null;
 };
@@ -139,7 +142,7 @@ const listReleasedImages = (stable: Deployment, releasedStable: Deployment): rea
 };
 
 const resolvePreviousVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
-  const replicaSet = findPreviousReplicaSet(discovery, stable);
+  const replicaSet = findPreviousReplicaSet(stable.object, discovery.replicaSets);
   if (replicaSet === null) return { version: null, findings: [buildNoPreviousRevisionFinding(discovery, stable)] };
   const template = readReplicaSetTemplate(replicaSet);
   const releasedStable = withPodTemplate(stable, template);

@@ -34,6 +34,8 @@ export interface HistoryResult {
 
 interface LastRelease extends UndoneRelease {
   readonly usedHelm: boolean;
+  /** False after a release of only the pod template. An edit of stable's pods is then a release of its own. */
+  readonly usedFiles: boolean;
   /** The `deployment` input of its rollback. */
   readonly deployment: string;
 }
@@ -53,6 +55,7 @@ interface Playback {
 }
 
 const IMAGE_PATH = 'spec.template.spec.containers[app].image';
+const POD_TEMPLATE_RELEASE = { scope: 'pod-template', usedHelm: false, usedFiles: false, deployment: 'web' } as const;
 const FAST = { 'skip-analysis': 'true' };
 const NO_STEPS = { weights: '', interval: '' };
 
@@ -142,7 +145,14 @@ const playRelease = async (playback: Playback, step: FilesRelease | ImageRelease
     checkReleaseIsLive(playback, step);
     const usedHelm = step.kind === 'release' && isHelmTool(history.tool);
     const deployment = job.inputs['deployment'] ?? '';
-    playback.lastRelease = { before, after: playback.snapshot, scope: 'everything', usedHelm, deployment };
+    playback.lastRelease = {
+      before,
+      after: playback.snapshot,
+      scope: 'everything',
+      usedHelm,
+      usedFiles: step.kind === 'release',
+      deployment,
+    };
     playback.mayConflict ||= step.kind === 'image';
     playback.events.push('promotion');
   };
@@ -225,8 +235,14 @@ const playTeamDeploy = async (playback: Playback, version: AppVersion): Promise<
   playback.files = version;
   const snapshots = { before, after: playback.snapshot };
   playback.lastRelease = isHelmTool(history.tool)
-    ? { ...snapshots, scope: 'all-but-hooks', usedHelm: true, deployment: history.layout.services.join(', ') }
-    : { ...snapshots, scope: 'pod-template', usedHelm: false, deployment: 'web' };
+    ? {
+        ...snapshots,
+        scope: 'all-but-hooks',
+        usedHelm: true,
+        usedFiles: true,
+        deployment: history.layout.services.join(', '),
+      }
+    : { ...snapshots, ...POD_TEMPLATE_RELEASE };
   playback.events.push('team deploy');
 };
 
@@ -234,23 +250,20 @@ const playSetImage = async (playback: Playback, tag: string): Promise<void> => {
   const { team, snapshot: before } = playback;
   await team.app.kubectl(['set', 'image', 'deployment/web', `app=${buildShopImage(tag)}`]);
   playback.snapshot = await team.settle();
-  playback.lastRelease = {
-    before,
-    after: playback.snapshot,
-    scope: 'pod-template',
-    usedHelm: false,
-    deployment: 'web',
-  };
+  playback.lastRelease = { before, after: playback.snapshot, ...POD_TEMPLATE_RELEASE };
   playback.mayConflict = true;
   playback.events.push('hand edit');
 };
 
 const playHandEdit = async (playback: Playback, name: HandEditName, value: string): Promise<void> => {
-  const { field, needs, buildCommand } = getHandEdit(name);
+  const { field, needs, changesStablePods, buildCommand } = getHandEdit(name);
+  const { snapshot: before, lastRelease } = playback;
   if (needs !== undefined && !playback.snapshot.has(needs)) return;
   const [args, input] = buildCommand(value);
   await playback.team.app.kubectl(args, JSON.stringify(input));
   playback.snapshot = await playback.team.settle();
+  if (changesStablePods && lastRelease?.usedFiles === false)
+    playback.lastRelease = { before, after: playback.snapshot, ...POD_TEMPLATE_RELEASE };
   playback.mayConflict ||= field === 'files';
   playback.events.push('hand edit');
 };
