@@ -19,7 +19,12 @@ import type { Ms } from '../util/units.ts';
 import { createApplicationDriver } from '../whole-release/driver.ts';
 import { loadHelmChartOrManifests } from './application.ts';
 import { type ControlInput, sendRolloutCommand } from './control.ts';
-import { pinStableToRunningDigest, resolveMovingTags, withoutMovingTagWarning } from './moving-tag.ts';
+import {
+  pinStableToRunningDigest,
+  resolveMovingTags,
+  withoutMovingTagWarning,
+  withPinnedStableWarning,
+} from './moving-tag.ts';
 import { addRbacRoleToChartOrManifestRejection } from './permissions.ts';
 import { finishRolloutInPostStep } from './post-step.ts';
 import { recoverRolloutsOfEarlierRuns, runCanaryRelease } from './release.ts';
@@ -132,7 +137,7 @@ const runReleaseInNamespace = async (
   // Otherwise pin stable to the digest that it runs, and run the built-in canary rollout.
   const pinRejection = await pinStableToRunningDigest(tags.value);
   if (pinRejection !== null) return withPermissionAdvice(requested, namespace, unread, pinRejection);
-  const result = await runCanaryRelease(input, recovery);
+  const result = withPinnedStableWarning(tags.value, await runCanaryRelease(input, recovery));
   return withPermissionAdvice(requested, namespace, unread, withoutMovingTagWarning(tags.value, result));
 };
 

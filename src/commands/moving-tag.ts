@@ -330,3 +330,12 @@ export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): P
   const failure = await runWhileHoldingLease(input, () => pinStableImagesAndWaitForUpdate(input, pendingPins, stable));
   return failure === null ? null : buildRejectedResult(input, [failure]);
 };
+
+/** Adds a warning to a rollback that the pin stays, because stable then differs from the user's files. */
+export const withPinnedStableWarning = ({ input, pins }: ResolvedTags, result: JobResult): JobResult => {
+  const { outcome } = result;
+  if (pins.length === 0 || outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return result;
+  const warning = `Deployment ${input.spec.deployment} stays pinned to the digest that it ran, because its tag now points to another build`;
+  const rollout = { ...outcome.rollout, warnings: [...outcome.rollout.warnings, warning] };
+  return { ...result, outcome: { ...outcome, rollout } };
+};
