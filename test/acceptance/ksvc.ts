@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { runAndStopSandbox } from '../sandbox/index.ts';
 import { LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
 import type { Shop, ShopOptions, StepInputs } from './shop.ts';
 import { expectCleanedUp, openShop, STABLE_IMAGE } from './shop.ts';
@@ -85,11 +86,7 @@ export const inKnativeShop =
   (options: KsvcOptions, body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
   async () => {
     const shop = await openKnativeShop(options);
-    try {
-      await body(shop);
-    } finally {
-      await shop.stop();
-    }
+    await runAndStopSandbox(shop, () => body(shop));
   };
 
 /** Asserts that no rollout annotation is left on the Knative Service, and that no request was lost. */

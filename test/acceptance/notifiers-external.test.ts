@@ -3,7 +3,7 @@ import {
   formatReceivedEventTypes,
   listSlackThreadTexts,
   type MockNotificationTargets,
-  startMockNotificationTargets,
+  startAuditedNotificationTargets,
 } from '../sandbox/notification-targets.ts';
 import { type ControllerShop, expectControllerRolloutEnded, inControllerShop, letTimePass } from './controller-shop.ts';
 import { BAD_IMAGE, GOOD_IMAGE } from './shop.ts';
@@ -13,7 +13,7 @@ const inControllerShopWithNotifiers = (
   body: (shop: ControllerShop, receivers: MockNotificationTargets) => Promise<void>,
 ) =>
   inControllerShop(name, async (shop) => {
-    const receivers = await startMockNotificationTargets();
+    const receivers = await startAuditedNotificationTargets(shop);
     await body(shop, receivers).finally(() => receivers.stop());
   });
 

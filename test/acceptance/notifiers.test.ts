@@ -7,7 +7,7 @@ import {
   type MockNotificationTargets,
   NOTIFICATION_FAILURE_MODES,
   NOTIFICATION_SECRETS,
-  startMockNotificationTargets,
+  startAuditedNotificationTargets,
 } from '../sandbox/notification-targets.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING_WEIGHT } from './log-lines.ts';
@@ -32,7 +32,7 @@ interface NotifierSetup {
 
 const inShopWithNotifiers = (options: ShopOptions, body: (setup: NotifierSetup) => Promise<void>) =>
   inShop(options, async (shop) => {
-    const receivers = await startMockNotificationTargets();
+    const receivers = await startAuditedNotificationTargets(shop);
     const env = { OTEL_EXPORTER_OTLP_ENDPOINT: `${receivers.url}/otlp`, OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
     const job: NotifierSetup['job'] = (inputs, extraEnv) =>
       shop.release({ ...receivers.inputs, ...inputs }, { env: { ...env, ...extraEnv } });

@@ -135,6 +135,9 @@ describe.concurrent("an HTTPRoute in the gateway's namespace", () => {
   test(
     "does not patch another team's route because an edited saved state names it",
     inShopWithEdgeRoute([buildReferenceGrant(), buildEdgeRoute('billing', { name: 'billing' })], async (shop) => {
+      const reason = 'the test removes the real route from the saved state, so the action cannot restore it';
+      shop.skipAuditCheck('version and weight', reason);
+      shop.skipAuditCheck('leftovers', reason);
       await shop.release({ ...EDGE_ROUTE_INPUTS, until: '50' });
       const configMap = shop.object('ConfigMap', CHECKOUT_LOCK_NAME) as KubeObject & {
         readonly data: { readonly state: string };

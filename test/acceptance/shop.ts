@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import type { Sandbox, SandboxOptions } from '../sandbox/index.ts';
-import { startSandbox } from '../sandbox/index.ts';
+import { runAndStopSandbox, startSandbox } from '../sandbox/index.ts';
 import { isReleaseHistory, LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
 import { type ActionBundleOptions, type RunResult, runActionBundle } from '../sandbox/runner/index.ts';
 import type { ShopOptions as AppOptions } from '../sandbox/shop.ts';
@@ -210,16 +210,12 @@ export const runActionWithoutCluster: Shop['release'] = async (inputs = {}, runO
     }),
   );
 
-/** Wraps a test body so that it gets its own sandbox, which is stopped even if the test fails. */
+/** Wraps a test body so that it gets its own sandbox, and ends with the audit. */
 export const inShop =
   (options: ShopOptions, body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
   async () => {
     const shop = await openShop(options);
-    try {
-      await body(shop);
-    } finally {
-      await shop.stop();
-    }
+    await runAndStopSandbox(shop, () => body(shop));
   };
 
 /** Asserts that the run wrote nothing to the cluster. */

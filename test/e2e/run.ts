@@ -12,10 +12,12 @@ import { deleteCostlyObjects } from './harness/abandon.ts';
 import { pinBundleCopy } from './harness/bundle.ts';
 import { createResultRecorder, type ResultRecorder } from './harness/claims.ts';
 import { startE2eGitHubMock } from './harness/github.ts';
-import { createE2eKubeClient } from './harness/kube.ts';
+import { apiPaths, createE2eKubeClient } from './harness/kube.ts';
 import { runSuitesInParallel } from './harness/parallel-suites.ts';
+import { startStackRecorder } from './harness/recorder.ts';
 import type { SuiteContext } from './harness/shop.ts';
 import type { E2eSuite } from './harness/suite.ts';
+import { type AuditedWorld, createSuiteAudit, type SuiteAudit } from './harness/suite-audit.ts';
 import { formatSuiteSummaryTable } from './harness/table.ts';
 import { enterLinuxNamespace, isInLinuxNamespace } from './stack/namespace.ts';
 import { startStack } from './stack/stack.ts';
@@ -68,12 +70,14 @@ const runSuite = async (
   suite: E2eSuite,
   shared: Omit<SuiteContext, 'claims' | 'opened'>,
   recorder: ResultRecorder,
-): Promise<void> => {
+  world: AuditedWorld,
+): Promise<SuiteAudit> => {
   const claims = recorder.of(suite.name);
+  const audit = createSuiteAudit(world, claims);
   const context = { ...shared, claims, opened: new Set<string>() };
   const startedAt = Date.now();
   try {
-    await suite.run(context);
+    await audit.record(() => suite.run(context));
   } catch (error) {
     const cause = error instanceof Error && error.cause ? ` (${error.cause})` : '';
     claims.claim(
@@ -84,6 +88,7 @@ const runSuite = async (
   }
   recorder.recordDuration(suite.name, (Date.now() - startedAt) / 1000);
   for (const namespace of context.opened) await deleteCostlyObjects(context, namespace);
+  return audit;
 };
 
 const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<void> => {
@@ -94,11 +99,18 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
   const github = await startE2eGitHubMock();
   const recorder = createResultRecorder(console.log);
   const context = { stack, github, kube: createE2eKubeClient(stack.certificate, stack.token), seed, full, only };
-  const run = (suite: E2eSuite): Promise<void> => runSuite(suite, context, recorder);
+  const readRevision = async (): Promise<number> =>
+    Number((await context.kube.get(`${apiPaths.namespaces()}?limit=1`)).metadata.resourceVersion);
+  const world = { recorder: startStackRecorder(stack), github, scrapeIntervalMs: 1_000, readRevision };
+  const run = (suite: E2eSuite): Promise<SuiteAudit> => runSuite(suite, context, recorder, world);
   const isAlone = ({ runsAlone }: E2eSuite): boolean => (runsAlone === 'full' ? full : runsAlone);
   const parallelSuites = suites.filter((suite) => !isAlone(suite));
-  await runSuitesInParallel(parallelSuites, MAX_CONCURRENT_RELEASES[full ? 'full' : 'short'], run);
-  for (const suite of suites.filter(isAlone)) await run(suite);
+  const audits: SuiteAudit[] = [];
+  await runSuitesInParallel(parallelSuites, MAX_CONCURRENT_RELEASES[full ? 'full' : 'short'], async (suite) => {
+    audits.push(await run(suite));
+  });
+  for (const audit of audits) await audit.check();
+  for (const suite of suites.filter(isAlone)) await (await run(suite)).check();
   const exitedProcesses = stack.processes.ended();
   recorder
     .of('stack')

@@ -1,5 +1,5 @@
+import { auditRecord } from '../audit/index.ts';
 import { startFaultProxy } from '../e2e/harness/fault-proxy.ts';
-import { MAIL_KEY } from '../sandbox/application.ts';
 import type { Sandbox } from '../sandbox/index.ts';
 import { createRandomStream } from '../sandbox/random.ts';
 import type { VirtualEnvironment } from '../sandbox/virtual/index.ts';
@@ -19,7 +19,6 @@ import { type FaultableServers, injectServerFault } from './server-faults.ts';
 import {
   buildInputsForShape,
   getImageForBehaviour,
-  PROVIDER_PASSWORD,
   RECOVERY_IMAGE,
   SECOND_RUN_IMAGE,
   SHOP_NAMESPACE,
@@ -191,7 +190,7 @@ const waitForPodCleanup = (sandbox: Sandbox): Promise<void> =>
 const collectTrace = (
   scheduleRun: ScheduleRun,
   startedAt: number,
-): Omit<ScheduleTrace, 'runs' | 'open' | 'recoveryRuns'> => {
+): Omit<ScheduleTrace, 'runs' | 'open' | 'recoveryRuns' | 'auditFaults'> => {
   const { schedule, sandbox, journal, firedEvents } = scheduleRun;
   const { cluster, github, traffic } = sandbox;
   return {
@@ -207,7 +206,6 @@ const collectTrace = (
     reactions: github.reactions,
     statuses: github.statuses,
     violations: github.violations,
-    secrets: [PROVIDER_PASSWORD, github.token, MAIL_KEY, btoa(MAIL_KEY)],
   };
 };
 
@@ -221,12 +219,13 @@ export const runSchedule = async (virtual: VirtualEnvironment, schedule: Schedul
     try {
       const releases = await runAllReleases(scheduleRun);
       await waitForPodCleanup(scheduleRun.sandbox);
-      return { ...releases, ...collectTrace(scheduleRun, startedAt) };
+      const auditFaults = auditRecord(scheduleRun.sandbox.recorder.read());
+      return { ...releases, ...collectTrace(scheduleRun, startedAt), auditFaults };
     } finally {
       scheduleRun.servers.api.stop();
       scheduleRun.servers.metrics.stop();
       scheduleRun.sandbox.whole?.close();
-      await scheduleRun.sandbox.stop();
+      await scheduleRun.sandbox.close();
     }
   });
 };

@@ -121,6 +121,7 @@ export const startShopSandbox = async ({ seed, shape, confirmsMs }: Schedule): P
     github: { pulls: [{ number: 7, headSha: PULL_HEAD_SHA }], roles: { mona: 'write' } },
   });
   const { cluster, traffic } = sandbox;
+  sandbox.recorder.credentials.push(PROVIDER_PASSWORD);
   const whole = installShop(sandbox, shape);
   if (shape.hasLoad) servePodApp(sandbox, { seed });
   await sandbox.ready(SHOP_NAMESPACE, 'checkout');

@@ -1,3 +1,4 @@
+import type { AuditFault } from '../audit/index.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { AuditEntry } from '../sandbox/cluster/requests.ts';
 import type { Comment, Reaction, StoredCommitStatus } from '../sandbox/github/index.ts';
@@ -73,5 +74,5 @@ export interface ScheduleTrace {
   readonly statuses: readonly StoredCommitStatus[];
   /** The requests and responses that violated GitHub's OpenAPI description. */
   readonly violations: readonly string[];
-  readonly secrets: readonly string[];
+  readonly auditFaults: readonly AuditFault[];
 }

@@ -37,6 +37,16 @@ const isSameObject = (first: KubeObject, second: KubeObject): boolean =>
 const getLiveObject = (cluster: SandboxCluster, { apiVersion, kind, metadata }: KubeObject): KubeObject | null =>
   cluster.get(apiVersion, kind, NAMESPACE, metadata.name);
 
+const writeAsHelm = (cluster: SandboxCluster, write: () => void): void => {
+  cluster.isHelmWriting = true;
+  try {
+    // The write belongs to no run, so that the controllers that react to it survive if the run is killed.
+    runWithoutOwner(write);
+  } finally {
+    cluster.isHelmWriting = false;
+  }
+};
+
 /** Like Helm's patches, keeps the labels, annotations and pod template annotations that other tools have added. */
 const applyReleaseObject = (cluster: SandboxCluster, object: KubeObject): void => {
   const live = getLiveObject(cluster, object);
@@ -53,12 +63,11 @@ const applyReleaseObject = (cluster: SandboxCluster, object: KubeObject): void =
     const merged = { ...old.template.metadata.annotations, ...spec.template.metadata.annotations };
     if (Object.keys(merged).length > 0) spec.template.metadata.annotations = merged;
   }
-  // The write belongs to no run, so that the controllers that react to it survive if the run is killed.
-  runWithoutOwner(() => cluster.apply([next]));
+  writeAsHelm(cluster, () => cluster.apply([next]));
 };
 
 const deleteReleaseObject = (cluster: SandboxCluster, { apiVersion, kind, metadata }: KubeObject): void =>
-  void runWithoutOwner(() => cluster.delete(apiVersion, kind, NAMESPACE, metadata.name));
+  writeAsHelm(cluster, () => cluster.delete(apiVersion, kind, NAMESPACE, metadata.name));
 
 /** Helm deletes the objects that only the old revision has, unless the live object has the resource policy `keep`. */
 const replaceObjects = (cluster: SandboxCluster, old: readonly KubeObject[], objects: readonly KubeObject[]): void => {

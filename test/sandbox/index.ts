@@ -1,6 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import {
+  type AuditCheck,
+  type AuditFault,
+  auditRecord,
+  formatAuditFaults,
+  type SkippedChecks,
+} from '../audit/index.ts';
 import type { BackfillOptions } from './backfill.ts';
 import { backfillHistory } from './backfill.ts';
 import type { ClusterPace } from './cluster/context.ts';
@@ -17,8 +24,8 @@ import { startMockGitHub } from './github/index.ts';
 import { createMetricsEndpoint } from './metrics-endpoint.ts';
 import type { MockPrometheus, PrometheusOptions } from './prometheus/index.ts';
 import { startMockPrometheus } from './prometheus/index.ts';
+import { type SandboxRecorder, startSandboxRecorder } from './recorder.ts';
 import type { ActionBundleOptions, RunResult } from './runner/index.ts';
-import { runActionBundle } from './runner/index.ts';
 import type { SandboxTraffic } from './traffic.ts';
 import { createTraffic } from './traffic.ts';
 
@@ -39,6 +46,7 @@ export interface Sandbox {
   readonly traffic: SandboxTraffic;
   readonly prometheus: MockPrometheus;
   readonly github: MockGitHub;
+  readonly recorder: SandboxRecorder;
   /** The path of a kubeconfig with the cluster admin's token. */
   readonly kubeconfigPath: string;
   /** Waits until all replicas of a Deployment are ready on its newest template. */
@@ -52,7 +60,12 @@ export interface Sandbox {
   restart(namespace: string, pod: string, reason?: TerminationReason): void;
   /** Runs the action with this sandbox's kubeconfig and mock GitHub, unless the options override them. */
   run(options: ActionBundleOptions): Promise<RunResult>;
+  /** Opts this test out of one check of the audit. The reason says why the record cannot judge the test. */
+  skipAuditCheck(check: AuditCheck, reason: string): void;
+  /** Stops the sandbox, and throws if the audit finds a fault. */
   stop(): Promise<void>;
+  /** Stops the sandbox, and returns the audit's faults. */
+  close(): Promise<readonly AuditFault[]>;
 }
 
 interface DeploymentStatus {
@@ -111,14 +124,23 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
   cluster.proxied.set('monitoring/prometheus:web', prometheus.url);
   cluster.podPages.push(createMetricsEndpoint(traffic.counters));
   const github = await startMockGitHub(options.github);
+  const recorder = startSandboxRecorder(cluster, traffic, prometheus, github);
   const folder = mkdtempSync(join(tmpdir(), 'canary-sandbox-'));
   const kubeconfigPath = join(folder, 'kubeconfig');
   writeFileSync(kubeconfigPath, cluster.kubeconfig(), { mode: 0o600 });
+  const skipped: SkippedChecks = {};
+  const close: Sandbox['close'] = async () => {
+    traffic.stop();
+    await Promise.all([cluster.stop(), prometheus.stop(), github.stop()]);
+    rmSync(folder, { recursive: true, force: true });
+    return auditRecord(recorder.read(), skipped);
+  };
   return {
     cluster,
     traffic,
     prometheus,
     github,
+    recorder,
     kubeconfigPath,
     until: waitUntil,
     measured: () => waitUntil('Prometheus samples of user requests', () => countScrapes(prometheus) >= 3),
@@ -136,11 +158,24 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
         timeoutMs,
       ),
     run: (run) =>
-      runActionBundle({ ...run, github: run.github ?? github, env: { KUBECONFIG: kubeconfigPath, ...run.env } }),
+      recorder.runAndRecord({ ...run, github: run.github ?? github, env: { KUBECONFIG: kubeconfigPath, ...run.env } }),
+    skipAuditCheck: (check, reason) => {
+      skipped[check] = reason;
+    },
+    close,
     stop: async () => {
-      traffic.stop();
-      await Promise.all([cluster.stop(), prometheus.stop(), github.stop()]);
-      rmSync(folder, { recursive: true, force: true });
+      const faults = await close();
+      if (faults.length > 0) throw new Error(formatAuditFaults(faults));
     },
   };
+};
+
+/** Runs `body`, and then stops the sandbox. A failure of `body` is reported instead of the audit's faults. */
+export const runAndStopSandbox = async <Value>(sandbox: Sandbox, body: () => Promise<Value>): Promise<Value> => {
+  const value = await body().catch(async (error: unknown) => {
+    await sandbox.close();
+    throw error;
+  });
+  await sandbox.stop();
+  return value;
 };

@@ -1,7 +1,9 @@
 // Mocks of the notification targets, based on their documentation. They share one server, each under its own path.
+
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
+import type { Sandbox } from './index.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -175,3 +177,10 @@ export const formatReceivedEventTypes = (targets: MockNotificationTargets): stri
 /** Returns the current `text` of each Slack message, followed by the `text` of its replies. */
 export const listSlackThreadTexts = ({ slack }: MockNotificationTargets): unknown[][] =>
   [...slack.values()].map(({ versions, replies }) => [versions.at(-1), ...replies].map((message) => message?.['text']));
+
+/** Starts the mock targets, and adds what they receive to the audit's record. */
+export const startAuditedNotificationTargets = async ({ recorder }: Sandbox): Promise<MockNotificationTargets> => {
+  const targets = await startMockNotificationTargets();
+  recorder.receivers.push(() => targets.requests.map(({ to, body }) => ({ where: to, text: JSON.stringify(body) })));
+  return targets;
+};

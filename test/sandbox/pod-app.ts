@@ -33,7 +33,10 @@ const buildDefaultResponse = (pod: KubeObject, uniformDraw: number): PodResponse
 };
 
 /** Serves `/api/…` on port 8080 of every pod. Returns a list to which each request is appended. */
-export const servePodApp = ({ cluster, traffic }: Sandbox, options: PodAppOptions = {}): readonly ServedRequest[] => {
+export const servePodApp = (
+  { cluster, traffic, recorder }: Sandbox,
+  options: PodAppOptions = {},
+): readonly ServedRequest[] => {
   const { seed = 1, change = (reply) => reply, isCounted = true } = options;
   const random = createNamedRandomStreams(seed);
   const servedRequests: ServedRequest[] = [];
@@ -44,6 +47,8 @@ export const servePodApp = ({ cluster, traffic }: Sandbox, options: PodAppOption
     servedRequests.push(servedRequest);
     const reply = change(buildDefaultResponse(pod, random(`app ${version}`)()), servedRequest, pod);
     if (reply === null) return CONNECTION_REFUSED;
+    const { at, pod: name } = servedRequest;
+    recorder.requests.push({ at, pod: name, code: reply.status, latencyMs: reply.afterMs, isSynthetic: true });
     if (isCounted && Number.isFinite(reply.afterMs))
       countPodRequest(traffic.counters, pod, `app:${version}`, reply.status, reply.afterMs / 1000);
     return reply;

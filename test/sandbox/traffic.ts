@@ -1,3 +1,4 @@
+import type { RecordedRequest } from '../audit/record.ts';
 import { PODS, SERVICES } from './cluster/context.ts';
 import { listServicePods } from './cluster/endpoints.ts';
 import type { DataPlaneRule } from './cluster/gateway.ts';
@@ -40,6 +41,8 @@ export interface SandboxTraffic {
   stop(): void;
   report(): TrafficReport;
   readonly records: readonly TrafficRecord[];
+  /** The copies of requests that the route's mirrors got. */
+  readonly mirrored: readonly RecordedRequest[];
   readonly counters: CountersByPod;
 }
 
@@ -50,6 +53,7 @@ interface TrafficStream {
   readonly random: RandomStreams;
   /** Each client's cookie jar, which maps a cookie's name to `name=value`. */
   readonly jars: readonly Map<string, string>[];
+  readonly mirrored: RecordedRequest[];
   sent: number;
 }
 
@@ -195,7 +199,9 @@ const mirrorRequest = (cluster: SandboxCluster, stream: TrafficStream, counters:
   for (const { service, weight } of selectRuleForRequest(cluster, stream)?.mirrors ?? []) {
     if (stream.random(`mirror ${service}`)() * 100 >= weight) continue;
     const { pod } = pickPodFromEndpoints(cluster, service, cluster.dataPlane.endpoints.get(service), stream.random);
-    if (pod !== null) simulatePodResponse(pod, stream.random, counters);
+    if (pod === null) continue;
+    const response = simulatePodResponse(pod, stream.random, counters);
+    stream.mirrored.push({ at: Date.now(), pod: pod.metadata.name, ...response, isSynthetic: true });
   }
 };
 
@@ -280,10 +286,12 @@ const startTrafficStream = (
 export const createTraffic = (cluster: SandboxCluster, defaultSeed: number): SandboxTraffic => {
   const counters: CountersByPod = new Map();
   const records: TrafficRecord[] = [];
+  const mirrored: RecordedRequest[] = [];
   const stopFunctions = new Set<() => void>();
   return {
     counters,
     records,
+    mirrored,
     start: (options) => {
       const { rps, namespace = 'shop', seed = defaultSeed } = options;
       if (!(rps > 0 && rps <= 1000)) throw new Error(`rps is ${rps}; it must be above 0, and up to 1000`);
@@ -291,6 +299,7 @@ export const createTraffic = (cluster: SandboxCluster, defaultSeed: number): San
         options: { ...options, namespace, seed },
         random: createNamedRandomStreams(seed),
         jars: Array.from({ length: options.clients ?? 0 }, () => new Map()),
+        mirrored,
         sent: 0,
       };
       const stopStream = startTrafficStream(cluster, stream, counters, records);

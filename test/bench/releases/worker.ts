@@ -1,11 +1,15 @@
 // Runs whole releases in virtual time with the action from one source folder. Each worker is a process, because virtual
 // time is process-wide.
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { AUDIT_CHECKS } from '../../audit/index.ts';
 import { runAppScenario } from '../../sandbox/app/release.ts';
 import { APP_SCENARIOS, EXPORTER_SCENARIOS } from '../../sandbox/app/scenarios.ts';
 import { startVirtualTime } from '../../sandbox/virtual/index.ts';
+
+const UNAUDITED = Object.fromEntries(AUDIT_CHECKS.map((check) => [check, 'a benchmark measures, and must not stop']));
 
 export interface BenchReleaseTask {
   readonly scenario: string;
@@ -49,7 +53,7 @@ process.on('message', async (task: BenchReleaseTask) => {
   if (scenario === undefined) throw new Error(`no scenario ${task.scenario}`);
   await virtual.restart(task.seed);
   const { run, seconds, harmed } = await virtual.during(() =>
-    runAppScenario({ ...scenario, extraRbacRules }, task.seed),
+    runAppScenario({ ...scenario, extraRbacRules }, task.seed, UNAUDITED),
   );
   if (run.outputs['result'] === undefined) throw new Error(`${task.scenario}, seed ${task.seed}:\n${run.stdout}`);
   const { status, reasonCode, reason, steps } = JSON.parse(run.outputs['result']);

@@ -58,6 +58,6 @@ export const runProviderBenchRelease = async (
     harmed: sandbox.traffic.report().versions[version]?.failures ?? 0,
   };
   await source.stop();
-  await sandbox.stop();
+  await sandbox.close();
   return result;
 };

@@ -109,6 +109,6 @@ export const runTimedGoodRelease = async (
   const endedAt = Date.now();
   const { lost } = sandbox.traffic.report();
   await prometheus.stop();
-  await sandbox.stop();
+  await sandbox.close();
   return { run, startedAt, endedAt, lost, beyondMs: endedAt - startedAt - WEIGHTS.length * STEP_SECONDS * 1000 };
 };

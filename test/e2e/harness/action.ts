@@ -3,7 +3,9 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import type { RecordedRun } from '../../audit/record.ts';
 import { getStringAtPath, getValueAtPath } from './json.ts';
+import { startRecordingRun } from './suite-audit.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 /** The bundle under test: the shipped one, unless `CANARY_E2E_BUNDLE` names another. */
@@ -189,8 +191,12 @@ export const startAction = (
   const child = spawnStep(files, stepInputs, state, environment, hasOwnSession);
   let log = '';
   let firstLineMs = 0;
+  const lines: RecordedRun['log'][number][] = [];
+  const recordRun = startRecordingRun();
   const onData = (chunk: Buffer): void => {
+    const lineStart = log.lastIndexOf('\n') + 1;
     log += chunk.toString();
+    for (const text of log.slice(lineStart).split('\n').slice(0, -1)) lines.push({ at: Date.now(), text });
     if (firstLineMs === 0 && log.includes('\n')) firstLineMs = Date.now() - startedAt;
   };
   child.stdout?.on('data', onData);
@@ -200,7 +206,12 @@ export const startAction = (
     child.on('close', (code) => {
       const stepResults = readStepResults(files);
       fs.rmSync(files.folder, { recursive: true, force: true });
-      resolve({ exitCode: code ?? -1, ...stepResults, log, startedAt, endedAt: Date.now(), firstLineMs });
+      const run = { exitCode: code ?? -1, ...stepResults, log, startedAt, endedAt: Date.now(), firstLineMs };
+      const texts = [log.replaceAll(/^::add-mask::.*$/gm, ''), run.summary, ...Object.values(run.outputs)];
+      recordRun({ ...run, inputs: stepInputs, log: lines, unmaskedText: texts.join('\n') }).then(
+        () => resolve(run),
+        reject,
+      );
     });
   });
   return {

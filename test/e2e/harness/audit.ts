@@ -14,18 +14,23 @@ export interface AuditEvent {
   readonly status: number;
 }
 
-interface RawAuditEvent {
+export interface RawAuditEvent {
   readonly auditID: string;
   readonly verb: string;
   readonly requestURI: string;
   readonly user: { readonly username: string };
   readonly userAgent?: string;
-  readonly objectRef?: { readonly resource?: string; readonly subresource?: string; readonly name?: string };
+  readonly objectRef?: {
+    readonly resource?: string;
+    readonly subresource?: string;
+    readonly namespace?: string;
+    readonly name?: string;
+  };
   readonly responseStatus?: { readonly code?: number };
   readonly requestReceivedTimestamp: string;
 }
 
-const toAuditEvent = (raw: RawAuditEvent): AuditEvent => ({
+export const toAuditEvent = (raw: RawAuditEvent): AuditEvent => ({
   auditID: raw.auditID,
   user: raw.user.username,
   userAgent: raw.userAgent ?? '',

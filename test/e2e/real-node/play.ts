@@ -1,9 +1,11 @@
 // Runs cases on the cluster that KUBECONFIG points to. run.ts starts it as `play.ts REGISTRY FOLDER CASE...`.
+
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { createResultRecorder, type ResultRecorder } from '../harness/claims.ts';
-import { startE2eGitHubMock } from '../harness/github.ts';
+import { type E2eGitHubMock, startE2eGitHubMock } from '../harness/github.ts';
 import { createSemaphore } from '../harness/semaphore.ts';
+import { type AuditedWorld, createSuiteAudit } from '../harness/suite-audit.ts';
 import { formatAlignedTable } from '../harness/table.ts';
 import {
   countReleaseSteps,
@@ -55,11 +57,24 @@ const buildReleaseCells = (release: ObservedRelease): readonly string[] => [
   formatReportedHarm(release),
 ];
 
+/**
+ * The audit sees only the runs' own texts here, so it checks that their figures agree with each other, and that they
+ * show no credential. The cases compare the figures with the client's samples themselves.
+ */
+const buildAuditedWorld = (github: E2eGitHubMock): AuditedWorld => ({
+  github,
+  recorder: { take: async () => ({ objects: [], foreignWrites: [], refusedWrites: [], routes: [], requests: [] }) },
+  scrapeIntervalMs: 15_000,
+  readRevision: async () => 0,
+  skipped: { 'version and weight': 'no objects are recorded', leftovers: 'no objects are recorded' },
+});
+
 /** Runs one case, and returns its rows for the results table. */
 const runCaseAndBuildRows = async (
   environment: RealNodeEnvironment,
   recorder: ResultRecorder,
   testCase: RealNodeCase,
+  world: AuditedWorld,
 ): Promise<readonly (readonly string[])[]> => {
   const [assertions, folder, namespace] = [
     recorder.of(testCase.name),
@@ -70,11 +85,12 @@ const runCaseAndBuildRows = async (
   const rows: (readonly string[])[] = [];
   fs.mkdirSync(folder, { recursive: true });
   try {
-    await testCase.play(
-      await createCaseNamespace({ ...environment, folder }, namespace, testCase, assertions, (release) =>
-        rows.push(buildReleaseCells(release)),
-      ),
+    const scene = await createCaseNamespace({ ...environment, folder }, namespace, testCase, assertions, (release) =>
+      rows.push(buildReleaseCells(release)),
     );
+    const audit = createSuiteAudit(world, assertions);
+    await audit.record(() => testCase.play(scene));
+    await audit.check();
   } catch (error) {
     assertions.claim(
       'the case finishes without an exception',
@@ -106,7 +122,7 @@ const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly
   const environment = { images, github: github.url, folder };
   const runCaseWhenFree = async (testCase: RealNodeCase): Promise<readonly (readonly string[])[]> => {
     const releaseSlot = await semaphore.enter();
-    return runCaseAndBuildRows(environment, recorder, testCase).finally(releaseSlot);
+    return runCaseAndBuildRows(environment, recorder, testCase, buildAuditedWorld(github)).finally(releaseSlot);
   };
   const rows = await Promise.all(cases.filter(({ runsAlone }) => runsAlone !== true).map(runCaseWhenFree));
   for (const testCase of cases.filter(({ runsAlone }) => runsAlone)) rows.push(await runCaseWhenFree(testCase));

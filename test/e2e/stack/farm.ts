@@ -4,7 +4,7 @@
 // identifies the pod by the destination address. The farm watches Pods and EndpointSlices to learn which pods exist and
 // which of them receive traffic.
 //
-//    node farm.ts --kubeconfig FILE --seed WORD --certificates FOLDER
+//    node farm.ts --kubeconfig FILE --seed WORD --certificates FOLDER --request-log FILE
 //      [--port 8080] [--grpc-port 8081] [--tls-port 8443] [--metrics-port 9102]
 
 import { parseArgs } from 'node:util';
@@ -13,6 +13,7 @@ import { createFarmMetricsServer } from './farm/exposition.ts';
 import { createFarmGrpcServer } from './farm/grpc.ts';
 import { createFarmHttpServer, createFarmTlsServer } from './farm/http.ts';
 import { createFarmPods } from './farm/pods.ts';
+import { openFarmRequestLog } from './farm/request-log.ts';
 import { listAndWatchForever } from './farm/watch.ts';
 
 const { values: options } = parseArgs({
@@ -23,16 +24,18 @@ const { values: options } = parseArgs({
     'grpc-port': { type: 'string', default: '8081' },
     'tls-port': { type: 'string', default: '8443' },
     certificates: { type: 'string', default: '.' },
+    'request-log': { type: 'string', default: '/dev/null' },
     'metrics-port': { type: 'string', default: '9102' },
   },
 });
 
 const endpoints = createReadyEndpointCache();
 const pods = createFarmPods(options.seed, endpoints.isListed);
-const httpServer = createFarmHttpServer(pods);
+const logRequest = openFarmRequestLog(options['request-log']);
+const httpServer = createFarmHttpServer(pods, logRequest);
 httpServer.listen(Number(options.port), '0.0.0.0', 4096);
 createFarmTlsServer(httpServer, options.certificates).listen(Number(options['tls-port']), '0.0.0.0', 4096);
-createFarmGrpcServer(pods).listen(Number(options['grpc-port']), '0.0.0.0', 4096);
+createFarmGrpcServer(pods, logRequest).listen(Number(options['grpc-port']), '0.0.0.0', 4096);
 createFarmMetricsServer(pods, Number(options['metrics-port'])).listen(Number(options['metrics-port']), '0.0.0.0');
 await Promise.all([
   listAndWatchForever(options.kubeconfig, '/api/v1/pods', pods),

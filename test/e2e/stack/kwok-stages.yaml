@@ -143,7 +143,7 @@ spec:
         started: false
         restartCount: 3
         state: { waiting: { reason: CrashLoopBackOff, message: "back-off 40s restarting failed container" } }
-        lastState: { terminated: { exitCode: 1, reason: Error } }
+        lastState: { terminated: { exitCode: 1, reason: Error, message: "postgres://shop:plantedwalrusteapot@db/shop" } }
       {{ end }}
 ---
 apiVersion: kwok.x-k8s.io/v1alpha1

@@ -104,4 +104,5 @@ export interface StackFolders {
 export const getStackKubeconfigPath = (folders: StackFolders, user: StackUser): string =>
   join(folders.run, `kubeconfig-${user}`);
 export const getAuditLogPath = (folders: StackFolders): string => join(folders.data, 'audit.log');
+export const getFarmRequestLogPath = (folders: StackFolders): string => join(folders.data, 'requests.log');
 export const getManifestsFolder = (name: string): string => join(BIN, 'manifests', name);

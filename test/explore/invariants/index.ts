@@ -1,3 +1,4 @@
+import { AUDIT_CHECKS } from '../../audit/index.ts';
 import type { ScheduleTrace } from '../trace.ts';
 import { ANALYSIS_INVARIANTS } from './analysis.ts';
 import { APPLICATION_INVARIANTS } from './application.ts';
@@ -12,6 +13,13 @@ import { STICKY_INVARIANTS } from './sticky.ts';
 import { WEIGHT_INVARIANTS } from './weights.ts';
 import { LOCK_INVARIANTS } from './writers.ts';
 
+const AUDIT_INVARIANTS = AUDIT_CHECKS.map(
+  (check): Invariant => ({
+    description: `the audit of ${check} finds no fault`,
+    findViolation: ({ auditFaults }) => auditFaults.find((fault) => fault.check === check)?.text ?? null,
+  }),
+);
+
 /** The invariants that are checked against every trace. */
 export const INVARIANTS: readonly Invariant[] = [
   ...ANALYSIS_INVARIANTS,
@@ -25,6 +33,7 @@ export const INVARIANTS: readonly Invariant[] = [
   ...APPLICATION_INVARIANTS,
   ...REPORT_INVARIANTS,
   ...OUTCOME_INVARIANTS,
+  ...AUDIT_INVARIANTS,
 ];
 
 export interface InvariantViolation {

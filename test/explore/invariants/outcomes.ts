@@ -88,44 +88,14 @@ const nextReleaseRecovers: Invariant = {
   },
 };
 
-const parsePercentAsShare = (text: string | undefined): number => Number(text) / 100;
-
-/** Compares a run's outputs with the cluster at the time that the run ended. Returns null if they agree. */
-const findOutputMismatch = (trace: ScheduleTrace, run: RunRecord): string | null => {
-  const { outputs, endedAt, image } = run;
-  const stable = getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', endedAt));
-  const weight = getCanaryShareAtTime(trace, endedAt);
-  const reportedWeight = parsePercentAsShare(outputs['final-weight']);
-  switch (getRunStatusOutput(run)) {
-    case 'promoted':
-      if (image !== '' && stable !== image) return `promoted, but stable runs ${stable}`;
-      return weight === 0 && reportedWeight === 1
-        ? null
-        : `promoted with final-weight ${reportedWeight * 100}, but the route's canary weight is ${weight * 100}%`;
-    case 'rolled-back':
-    case 'aborted':
-      if (image !== '' && stable === image) return `${getRunStatusOutput(run)}, but stable runs ${stable}`;
-      return weight === 0 && reportedWeight === 0
-        ? null
-        : `${getRunStatusOutput(run)} with final-weight ${reportedWeight * 100}, but the route's canary weight is ${weight * 100}%`;
-    case 'rejected': {
-      const write = trace.writes.find(
-        (call) => call.user === run.name && targetsManagedObject(call) && call.code < 300,
-      );
-      return write === undefined ? null : `rejected, but it had written ${write.resource} ${write.name}`;
-    }
-    default:
-      return null;
-  }
-};
-
-const outputsMatchCluster: Invariant = {
-  description: "the action's outputs match the cluster's state",
+const rejectedRunWritesNothing: Invariant = {
+  description: 'a rejected run changes no object',
   findViolation: (trace) => {
     if (listFiredEvents(trace, 'run').length > 0 || schedulesAnyChange(trace.schedule, 'weights edited')) return null;
-    return findFirstViolation(listAllRuns(trace), (run) => {
-      const mismatch = findOutputMismatch(trace, run);
-      return mismatch === null ? null : `${run.name} reported ${mismatch}`;
+    const rejectedRuns = listAllRuns(trace).filter((run) => getRunStatusOutput(run) === 'rejected');
+    return findFirstViolation(rejectedRuns, ({ name }) => {
+      const write = trace.writes.find((call) => call.user === name && targetsManagedObject(call) && call.code < 300);
+      return write === undefined ? null : `${name} was rejected, but it had written ${write.resource} ${write.name}`;
     });
   },
 };
@@ -237,7 +207,7 @@ export const OUTCOME_INVARIANTS: readonly Invariant[] = [
   noInternalErrors,
   noRequestIsLost,
   runsEndInTime,
-  outputsMatchCluster,
+  rejectedRunWritesNothing,
   exitCodeMatchesStatus,
   cancelReturnsTraffic,
   postStepCleansUp,

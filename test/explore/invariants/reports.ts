@@ -1,34 +1,23 @@
 import { listScheduledActions } from '../schedule.ts';
+import { PROVIDER_PASSWORD } from '../shop.ts';
 import type { RunRecord, ScheduleTrace } from '../trace.ts';
 import { getRunStatusOutput } from '../trace-queries.ts';
 import { findFirstViolation, type Invariant } from './invariant.ts';
 
-const noSecretIsShown: Invariant = {
-  description: 'no secret appears in logs, outputs, comments, commit statuses or cluster objects',
-  findViolation: ({ runs, recoveryRuns, comments, statuses, versions, secrets }) => {
-    const texts = [
-      ...[...runs, ...recoveryRuns].map(({ name, everything }) => [name, everything] as const),
-      ...comments.map(({ id, body }) => [`comment ${id}`, body] as const),
-      ...statuses.map(({ description }) => ['the commit status', description] as const),
-      ...versions.map(({ kind, name, object }) => [`${kind} ${name}`, JSON.stringify(object)] as const),
-    ];
-    const leakLocation = findFirstViolation(texts, ([location, text]) =>
-      secrets.some((secret) => text.includes(secret)) ? location : null,
-    );
-    return (
-      leakLocation ??
-      findFirstViolation(runs, ({ name, leaks }) => (leaks.length === 0 ? null : `${name}: ${leaks[0]}`))
-    );
-  },
+const noMaskedValueIsShown: Invariant = {
+  description: 'no value that a run masks appears in its log or outputs',
+  findViolation: ({ runs }) =>
+    findFirstViolation(runs, ({ name, leaks }) => (leaks.length === 0 ? null : `${name}: ${leaks[0]}`)),
 };
 
 const secretsAreMasked: Invariant = {
   description: 'every run registers its secrets with ::add-mask::',
-  findViolation: ({ runs, schedule, secrets }) => {
-    const [password = ''] = secrets;
+  findViolation: ({ runs, schedule }) => {
     if (schedule.shape.metrics === 'scrape') return null;
     return findFirstViolation(runs, ({ name, masks, interrupted }) =>
-      interrupted !== null || masks.some((mask) => mask.includes(password)) ? null : `${name} did not mask ${password}`,
+      interrupted !== null || masks.some((mask) => mask.includes(PROVIDER_PASSWORD))
+        ? null
+        : `${name} did not mask the password`,
     );
   },
 };
@@ -81,7 +70,7 @@ const reportsAgree: Invariant = {
 };
 
 export const REPORT_INVARIANTS: readonly Invariant[] = [
-  noSecretIsShown,
+  noMaskedValueIsShown,
   secretsAreMasked,
   gitHubCallsMatchContract,
   reportsAgree,

@@ -1,5 +1,6 @@
 // Simulates a realistic application and its users. It has several routes and statuses, its counters include probes and
 // scrapes, and each pod has its own scrape offset.
+import type { RecordedRequest } from '../../audit/record.ts';
 import { appendSample, type SeriesStore } from '../prometheus/samples.ts';
 import { createNamedRandomStreams } from '../random.ts';
 import {
@@ -39,6 +40,8 @@ export interface Platform {
   pods(): readonly PodStatus[];
   backends(): readonly AppBackend[];
   restart(pod: string): void;
+  /** Receives every request that a pod gets. */
+  onRequest?(request: RecordedRequest): void;
   /** The time series database that stores the scrapes. */
   readonly samples: SeriesStore;
   readonly scrapeMs: number;
@@ -170,6 +173,8 @@ const drawHealthyResponse = (state: AppState, visitor: Visitor | null): Response
 
 const recordResponse = (state: AppState, { pod, service }: Destination, response: Response, now: number): void => {
   const finalResponse = response.code === STATUS_HANGS ? { ...response, ms: CLIENT_TIMEOUT_MS } : response;
+  const { code, ms } = finalResponse;
+  state.platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms });
   const finish = (): void => {
     countRequestInPod(state.scenario, pod, finalResponse);
     countRequestInRouter(state.scenario, state.router, service, finalResponse);
@@ -246,7 +251,9 @@ const probeAndScrapePod = (state: AppState, pod: Pod, now: number): void => {
   const listensAt = scenario.listensEarly ? pod.createdAt + 5_000 : pod.readyAt;
   if (listensAt === null || now < listensAt) return;
   const countRequest = (route: string, code: number, ms: number): void => {
-    if (countsProbes) countRequestInPod(scenario, pod, { route, code, ms });
+    if (!countsProbes) return;
+    countRequestInPod(scenario, pod, { route, code, ms });
+    platform.onRequest?.({ at: now, pod: pod.name, code, latencyMs: ms, isSynthetic: true });
   };
   if (isDueThisTick(now, probeSeconds * 1000, pod.phase)) countRequest(probePath, pod.isReady ? 200 : 503, 1);
   if (isDueThisTick(now, probeSeconds * 1000, pod.phase + 0.4)) countRequest(probePath, 200, 1);

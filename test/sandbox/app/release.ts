@@ -1,11 +1,13 @@
 // Releases the realistic application on the sandbox's cluster, with the quick start's inputs and RBAC permissions.
+
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
+import { AUDIT_CHECKS, type SkippedChecks } from '../../audit/index.ts';
 import type { RbacRule } from '../cluster/access.ts';
 import { isSandboxPodReady } from '../cluster/kubelet.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
-import { type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
+import { runAndStopSandbox, type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
 import { createRandomStream } from '../random.ts';
 import type { ActionBundleOptions, RunResult } from '../runner/index.ts';
 import { buildShopObjects } from '../shop.ts';
@@ -107,6 +109,7 @@ const createPlatform = (
         }),
       ),
     restart: (pod) => sandbox.restart('shop', pod, 'OOMKilled'),
+    onRequest: (request) => sandbox.recorder.requests.push(request),
     samples: sandbox.prometheus.samples,
     scrapeMs,
   };
@@ -152,6 +155,7 @@ export const runWithUserTraffic = async <Value>(
   const { seed } = options;
   const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000 };
   const sandbox = await startSandbox({ ...options, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
+  sandbox.recorder.scrapeIntervalMs = getScrapeIntervalMs(seed);
   sandbox.cluster.apply(deployed.objects);
   await sleep(HISTORY_MS + pace.startDelayMs + 5_000);
   const { others = [] } = deployed;
@@ -175,13 +179,8 @@ export const runWithUserTraffic = async <Value>(
   };
   for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) tickAllApps(at);
   const timer = setInterval(() => tickAllApps(Date.now()), TICK_MS);
-  try {
-    await sleep(Math.floor(createRandomStream(seed)() * 30_000));
-    return await body(sandbox, app);
-  } finally {
-    clearInterval(timer);
-    await sandbox.stop();
-  }
+  await sleep(Math.floor(createRandomStream(seed)() * 30_000));
+  return runAndStopSandbox(sandbox, () => body(sandbox, app).finally(() => clearInterval(timer)));
 };
 
 /** Runs `body` while the scenario's app serves its users behind an HTTPRoute. Needs virtual time. */
@@ -210,15 +209,23 @@ export const runWithRealisticApp = <Value>(
  * Runs one whole release of the scenario. For a second release, the first runs in a cluster of its own. Only its
  * `last-release` annotation is carried over.
  */
-export const runAppScenario = async (scenario: Scenario, seed: number): Promise<AppReleaseResult> => {
+export const runAppScenario = async (
+  scenario: Scenario,
+  seed: number,
+  skipped: SkippedChecks = {},
+): Promise<AppReleaseResult> => {
   const { earlierRelease, change: _change, ...service } = scenario;
-  if (earlierRelease === undefined) return runWithRealisticApp(scenario, seed, (app) => app.release());
+  const release = (app: AppSandbox): Promise<AppReleaseResult> => {
+    for (const check of AUDIT_CHECKS) if (skipped[check]) app.sandbox.skipAuditCheck(check, skipped[check]);
+    return app.release();
+  };
+  if (earlierRelease === undefined) return runWithRealisticApp(scenario, seed, release);
   const annotations = await runWithRealisticApp({ ...service, ...earlierRelease }, seed + 1000, async (app) => {
-    await app.release();
+    await release(app);
     return app.sandbox.cluster.get('apps/v1', 'Deployment', 'shop', 'checkout')?.metadata.annotations ?? {};
   });
   const { profile } = JSON.parse(annotations[LAST_RELEASE_ANNOTATION] ?? '{}');
-  return runWithRealisticApp(scenario, seed, (app) => app.release(), {
+  return runWithRealisticApp(scenario, seed, release, {
     [LAST_RELEASE_ANNOTATION]: JSON.stringify({ profile }),
   });
 };

@@ -1,3 +1,4 @@
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import type { ClusterContext } from './context.ts';
 import {
   formatCurrentTimestamp,
@@ -47,7 +48,15 @@ export interface DataPlane {
   readonly rules: Map<string, readonly DataPlaneRule[]>;
   /** Maps `NAMESPACE/SERVICE` to the uids of its ready pods. A Service that does not exist has no entry. */
   readonly endpoints: Map<string, readonly string[]>;
+  readonly listeners: Set<(route: string, rules: readonly DataPlaneRule[]) => void>;
 }
+
+/** Makes the data plane serve a route with these rules, or not at all if they are null. */
+export const setDataPlaneRules = (plane: DataPlane, route: string, rules: readonly DataPlaneRule[] | null): void => {
+  if (rules === null) plane.rules.delete(route);
+  else plane.rules.set(route, rules);
+  for (const listener of plane.listeners) listener(route, rules ?? []);
+};
 
 interface ParentStatus {
   parents: { parentRef: object; controllerName: string; conditions: Condition[] }[];
@@ -92,7 +101,12 @@ const buildRouteStatus = (context: ClusterContext, route: KubeObject): ParentSta
     const accepted: Condition =
       rejectionReason === undefined
         ? { type: 'Accepted', status: 'True', reason: 'Accepted', message: '' }
-        : { type: 'Accepted', status: 'False', reason: rejectionReason, message: 'refused by the sandbox' };
+        : {
+            type: 'Accepted',
+            status: 'False',
+            reason: rejectionReason,
+            message: withPlantedSecret('refused by the sandbox'),
+          };
     const resolved: Condition =
       missing.length === 0
         ? { type: 'ResolvedRefs', status: 'True', reason: 'ResolvedRefs', message: '' }
@@ -171,9 +185,9 @@ const applyRouteToDataPlane = (
   const { namespace = '', name } = changedRoute.metadata;
   const route = findStoredObject(context.store, resource, namespace, name);
   const key = buildDataPlaneRouteKey(resource.kind, namespace, name);
-  if (route === undefined) plane.rules.delete(key);
+  if (route === undefined) setDataPlaneRules(plane, key, null);
   else if (route.metadata.annotations?.['sandbox/not-accepted'] === undefined)
-    plane.rules.set(key, toDataPlaneRules(route));
+    setDataPlaneRules(plane, key, toDataPlaneRules(route));
 };
 
 const onRouteChanged = (context: ClusterContext, plane: DataPlane, resource: ApiResource, route: KubeObject): void => {
@@ -236,7 +250,7 @@ const listGatewayRoutes = (
 
 /** Simulates the gateway controller, which writes route statuses and configures the data plane. */
 export const startGatewayController = (context: ClusterContext): DataPlane => {
-  const plane: DataPlane = { rules: new Map(), endpoints: new Map() };
+  const plane: DataPlane = { rules: new Map(), endpoints: new Map(), listeners: new Set() };
   context.store.listeners.add(({ resource, object, before, type }) => {
     const { namespace = '' } = object.metadata;
     if (resource === HTTP_ROUTES || resource === GRPC_ROUTES) {

@@ -53,6 +53,8 @@ export interface SandboxCluster {
   /** Knative's activator, which receives the requests for a revision that has no pods. */
   readonly activator: KnativeActivator;
   readonly context: ClusterContext;
+  /** True while the mock Helm changes an object. The audit counts that change as the product's. */
+  isHelmWriting: boolean;
   /** Returns the requests that tried to change an object. Dry runs and access reviews are left out. */
   writes(): AuditEntry[];
   /** Creates a token with exactly these RBAC permissions. */
@@ -222,6 +224,7 @@ export const startCluster = async (
   return {
     ...shared,
     ...access,
+    isHelmWriting: false,
     writes: () => calls.filter(isWriteRequest),
     token: (user, rules) => addToken(state, user, rules),
     revokeToken: (token) => void state.tokens.delete(token),

@@ -1,7 +1,7 @@
 import { hasServiceAccount } from './admission.ts';
 import type { ClusterContext } from './context.ts';
 import { formatCurrentTimestamp, JOBS, PODS } from './context.ts';
-import { isSandboxPodReady } from './kubelet.ts';
+import { isSandboxPodReady, TERMINATION_MESSAGE } from './kubelet.ts';
 import type { KubeObject, PodTemplate } from './objects.ts';
 import { isEqualAsJson, isObject, viewSpec } from './objects.ts';
 import { createPodFromTemplate, listOwnedLivePods } from './replica-sets.ts';
@@ -61,7 +61,7 @@ export const finishJob = (context: ClusterContext, job: KubeObject, exitCode: nu
   for (const pod of listOwnedLivePods(context, job)) {
     const containerStatuses = viewSpec<PodTemplate['spec']>(pod).containers.map(({ name }) => ({
       name,
-      state: { terminated: { exitCode, reason } },
+      state: { terminated: { exitCode, reason, message: TERMINATION_MESSAGE } },
     }));
     updateStoredObject(
       context.store,

@@ -1,7 +1,7 @@
 import type { ClusterContext } from './context.ts';
 import { buildControllerReference, DEPLOYMENTS, KNATIVE_SERVICES, REVISIONS, scheduleOnce } from './context.ts';
 import type { DataPlane } from './gateway.ts';
-import { buildDataPlaneRouteKey } from './gateway.ts';
+import { buildDataPlaneRouteKey, setDataPlaneRules } from './gateway.ts';
 import type { LastRequestTimes } from './knative-revisions.ts';
 import {
   activateRevision,
@@ -141,7 +141,7 @@ const applyTrafficToDataPlane = (
     weight: target.percent ?? 0,
   }));
   state.applied.set(uid, targets);
-  plane.rules.set(route, [{ route, index: 0, backends }]);
+  setDataPlaneRules(plane, route, [{ route, index: 0, backends }]);
   reconcileKnativeService(context, plane, state, service);
 };
 

@@ -1,3 +1,4 @@
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import { getPodBehaviour, type NodeImages, resolveImageId } from './behaviour.ts';
 import type { ClusterContext } from './context.ts';
 import { formatCurrentTimestamp, PODS, scheduleAfter } from './context.ts';
@@ -34,7 +35,11 @@ export const getCombinedPodBehaviour = (pod: KubeObject): ReturnType<typeof getP
   return { ...first, start: stuck?.start ?? 'ready' };
 };
 
-const buildWaitingState = (reason: string, message: string): Json => ({ waiting: { reason, message } });
+export const TERMINATION_MESSAGE = withPlantedSecret('exiting');
+
+const buildWaitingState = (reason: string, message: string): Json => ({
+  waiting: { reason, message: withPlantedSecret(message) },
+});
 
 const buildContainerStatus = (
   container: Container,
@@ -45,8 +50,7 @@ const buildContainerStatus = (
 ): Json => {
   const { name, image } = container;
   // The kubelet copies the end of a failed container's log (pkg/kubelet/kuberuntime/kuberuntime_container.go).
-  const message = container.terminationMessagePolicy === 'FallbackToLogsOnError' &&
-    log !== undefined && { message: log };
+  const message = (container.terminationMessagePolicy === 'FallbackToLogsOnError' && log) || TERMINATION_MESSAGE;
   const running: Json = { running: { startedAt } };
   const base = { name, image, imageID: imageId, restartCount: 0, ready: false, started: false };
   switch (kind) {
@@ -57,7 +61,9 @@ const buildContainerStatus = (
         ...base,
         restartCount: 3,
         state: buildWaitingState('CrashLoopBackOff', `back-off 40s restarting failed container=${name}`),
-        lastState: { terminated: { exitCode: 1, reason: 'Error', ...message, startedAt, finishedAt: startedAt } },
+        lastState: {
+          terminated: { exitCode: 1, reason: 'Error', message, startedAt, finishedAt: startedAt },
+        },
       };
     case 'missing':
       return {
@@ -156,7 +162,9 @@ export const restartContainers = (context: ClusterContext, pod: KubeObject, reas
     ...container,
     restartCount: container.restartCount + 1,
     state: { running: { startedAt: now } },
-    lastState: { terminated: { exitCode, reason, ...container.state.running, finishedAt: now } },
+    lastState: {
+      terminated: { exitCode, reason, message: TERMINATION_MESSAGE, ...container.state.running, finishedAt: now },
+    },
   }));
   updatePodStatus(context, pod, asJson({ ...status, containerStatuses }));
 };

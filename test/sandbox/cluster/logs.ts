@@ -1,16 +1,19 @@
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import type { KubeObject, PodTemplate } from './objects.ts';
 import { viewSpec } from './objects.ts';
 import { buildBadRequestError } from './status.ts';
 
 const CRASH_LOG = [
   'starting checkout',
-  'reading /etc/checkout/config.yaml',
+  withPlantedSecret('reading /etc/checkout/config.yaml'),
   'panic: DATABASE_URL is not set',
   'goroutine 1 [running]:',
   'main.main()',
 ].join('\n');
 
-const ERROR_LOG_LINES = [4711, 4712].map((order) => `level=error msg="order ${order}: column discount does not exist"`);
+const ERROR_LOG_LINES = [4711, 4712].map((order) =>
+  withPlantedSecret(`level=error msg="order ${order}: column discount does not exist"`),
+);
 
 type TimedLine = readonly [at: number, text: string];
 
@@ -43,9 +46,11 @@ const buildContainerLog = (pod: KubeObject, container: string, image: string, pr
   if (/:[^:/]*crash/.test(image)) return CRASH_LOG;
   if (previous)
     throw buildBadRequestError(`previous terminated container "${container}" in pod "${pod.metadata.name}" not found`);
-  return [`starting ${image}`, 'listening on :8080', ...(/:[^:/]*(bad|noisy)/.test(image) ? ERROR_LOG_LINES : [])].join(
-    '\n',
-  );
+  return [
+    `starting ${image}`,
+    withPlantedSecret('listening on :8080'),
+    ...(/:[^:/]*(bad|noisy)/.test(image) ? ERROR_LOG_LINES : []),
+  ].join('\n');
 };
 
 /**

@@ -1,7 +1,7 @@
 import type { ClusterContext } from './context.ts';
 import { scheduleOnce } from './context.ts';
 import type { DataPlane, DataPlaneBackend, DataPlaneRule } from './gateway.ts';
-import { buildDataPlaneRouteKey } from './gateway.ts';
+import { buildDataPlaneRouteKey, setDataPlaneRules } from './gateway.ts';
 import type { KubeObject } from './objects.ts';
 import { viewSpec } from './objects.ts';
 import { findResourceByPlural } from './resources.ts';
@@ -129,11 +129,16 @@ export const startNginxAndIstioProxies = (context: ClusterContext, plane: DataPl
     const ingresses = listStoredObjects(context.store, INGRESSES, '');
     for (const ingress of ingresses.filter((candidate) => !isCanaryIngress(candidate))) {
       const { namespace = '', name } = ingress.metadata;
-      plane.rules.set(buildDataPlaneRouteKey('Ingress', namespace, name), buildIngressRules(plane, ingresses, ingress));
+      setDataPlaneRules(
+        plane,
+        buildDataPlaneRouteKey('Ingress', namespace, name),
+        buildIngressRules(plane, ingresses, ingress),
+      );
     }
     for (const route of listStoredObjects(context.store, VIRTUAL_SERVICES, '')) {
       const { namespace = '', name } = route.metadata;
-      plane.rules.set(
+      setDataPlaneRules(
+        plane,
         buildDataPlaneRouteKey(route.kind, namespace, name),
         buildVirtualServiceRules(route, listStoredObjects(context.store, DESTINATION_RULES, '')),
       );

@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { createServer } from 'node:http';
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import type { Identity } from './access.ts';
 import { ANONYMOUS, isAllowedByRbac } from './access.ts';
 import { API_SERVER_VERSION, buildDiscoveryResponse } from './discovery.ts';
@@ -183,7 +184,7 @@ const takeMatchingFault = (state: ApiServerState, call: AuditEntry): ClusterFaul
 const injectClusterFault = (fault: ClusterFault['answer'] | null, response: ServerResponse): boolean => {
   if (fault?.kind === 'status') {
     const headers = fault.code === 429 ? { 'retry-after': '1' } : {};
-    sendJson(response, fault.code, toStatusBody(fault), headers);
+    sendJson(response, fault.code, toStatusBody({ ...fault, message: withPlantedSecret(fault.message) }), headers);
   } else if (fault?.kind === 'reset') response.destroy();
   return fault !== null && fault.kind !== 'lost-answer';
 };

@@ -1,3 +1,4 @@
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import { buildControllerReference } from '../cluster/context.ts';
 import type { SandboxCluster } from '../cluster/index.ts';
 import { viewSpec, viewStatus } from '../cluster/objects.ts';
@@ -79,7 +80,10 @@ const computeNextRolloutStatus = (cluster: SandboxCluster, controller: MockRollo
   const { steps } = viewSpec<Spec>(controller.object()).strategy.canary;
   if (steps[index]?.pause?.duration === undefined || Date.now() - Date.parse(pause.startTime) < MOCK_STEP_MS) return {};
   return hasBadMarker(controller.holder())
-    ? { abort: true, conditions: [{ type: 'Progressing', reason: 'RolloutAborted', message: ABORT_MESSAGE }] }
+    ? {
+        abort: true,
+        conditions: [{ type: 'Progressing', reason: 'RolloutAborted', message: withPlantedSecret(ABORT_MESSAGE) }],
+      }
     : { currentStepIndex: index + 1, pauseConditions: null };
 };
 

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import type { ExposedSample, Labels } from '../counters.ts';
 import { evaluatePromql } from './promql.ts';
 import { createRelabeller, type RelabelRule } from './relabel.ts';
@@ -108,7 +109,7 @@ const sendJson = (response: ServerResponse, code: number, body: object): ServerR
 };
 
 const sendQueryError = (response: ServerResponse, code: number, errorType: string, error: string): ServerResponse =>
-  sendJson(response, code, { status: 'error', errorType, error });
+  sendJson(response, code, { status: 'error', errorType, error: withPlantedSecret(error) });
 
 const sendText = (response: ServerResponse, code: number, body: string, headers = {}): ServerResponse => {
   response.writeHead(code, { 'content-type': 'text/plain; charset=utf-8', ...headers });
@@ -153,7 +154,7 @@ const sendFaultResponse = (fault: PrometheusFault['answer'], response: ServerRes
     case 'status': {
       const { code, retryAfterSeconds } = fault;
       const headers = retryAfterSeconds === undefined ? {} : { 'retry-after': String(retryAfterSeconds) };
-      return sendText(response, code, `${code} by order of the sandbox\n`, headers);
+      return sendText(response, code, `${withPlantedSecret(`${code} by order of the sandbox`)}\n`, headers);
     }
     case 'broken-json':
       response.writeHead(200, { 'content-type': 'application/json' });
@@ -163,7 +164,11 @@ const sendFaultResponse = (fault: PrometheusFault['answer'], response: ServerRes
     case 'redirect':
       return sendText(response, 302, '', { location: fault.location });
     case 'result':
-      return sendJson(response, 200, { status: 'success', data: fault.data, warnings: fault.warnings });
+      return sendJson(response, 200, {
+        status: 'success',
+        data: fault.data,
+        warnings: fault.warnings?.map(withPlantedSecret),
+      });
     case 'stall':
       return response;
   }

@@ -1,6 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import type { Sandbox } from '../index.ts';
 import { mockCloudWatchApi } from './cloudwatch.ts';
 import { aggregateIntoBuckets, type MockProviderApi, type RecordedRequest } from './counting.ts';
@@ -80,8 +81,8 @@ export const handleProviderCall = (
   if (refusal !== null) return buildResponse(...refusal);
   if (fault === 'refused' || !isAuthenticated(name, call))
     return buildResponse(403, api.error(`not valid: (${PROVIDER_API_KEY})`));
-  if (fault === 'limited') return buildResponse(429, api.error('too many requests'));
-  if (fault === 'invalid') return buildResponse(400, api.error('unexpected token'));
+  if (fault === 'limited') return buildResponse(429, api.error(withPlantedSecret('too many requests')));
+  if (fault === 'invalid') return buildResponse(400, api.error(withPlantedSecret('unexpected token')));
   if (fault === 'broken') return buildResponse(200, '<html><title>Sign in</title></html>');
   try {
     return buildResponse(
@@ -120,12 +121,17 @@ export interface MockMetricsProvider {
 /** Starts a mock metrics provider that records every request of the sandbox's users. */
 export const startMockMetricsProvider = async (
   name: string,
-  { traffic, cluster }: Sandbox,
+  { traffic, cluster, skipAuditCheck }: Sandbox,
   lateMs: number,
 ): Promise<MockMetricsProvider> => {
   if (name === 'cloudwatch')
     cluster.apply(['checkout', 'checkout-canary'].map((service) => buildTargetGroupBinding('shop', service)));
   const control: MockMetricsProvider['control'] = { lateMs, trouble: null, shown: (hit) => hit };
+  const show = (hit: RecordedRequest): RecordedRequest | null => {
+    const shown = control.shown(hit);
+    if (shown !== null && shown !== hit) skipAuditCheck('counts', 'the provider reports responses that no client got');
+    return shown;
+  };
   const requestTimes: number[] = [];
   const server = createServer(async (request, response) => {
     const { method = '', url = '', headers } = request;
@@ -133,7 +139,7 @@ export const startMockMetricsProvider = async (
     const visibleUntil = Date.now() - control.lateMs;
     requestTimes.push(Date.now());
     const hits = traffic.records.flatMap(({ at, pod, code, latencyMs }) =>
-      pod === null || at > visibleUntil ? [] : (control.shown({ at, pod, code, latencyMs }) ?? []),
+      pod === null || at > visibleUntil ? [] : (show({ at, pod, code, latencyMs }) ?? []),
     );
     const { status, body, retryAfterMs } = handleProviderCall(name, call, hits, control.trouble);
     response.writeHead(status, retryAfterMs === null ? {} : { 'retry-after': `${retryAfterMs / 1000}` });

@@ -1,4 +1,4 @@
-import { type RunScript, setScriptRunner } from '../runner/child.ts';
+import { setScriptRunner } from '../runner/child.ts';
 import { installVirtualClock } from './clock.ts';
 import { installInMemoryFetch, warmUpFetch } from './fetching.ts';
 import { installSynchronousFileIo } from './files.ts';
@@ -27,10 +27,9 @@ interface VirtualRuntime {
   readonly time: VirtualTime;
   readonly chance: SeededRandomness;
   readonly wire: VirtualNetwork;
-  readonly run: RunScript;
 }
 
-const installVirtualRuntime = async (program: ProgramMain): Promise<VirtualRuntime> => {
+const installVirtualRuntime = async (): Promise<VirtualRuntime> => {
   await warmUpFetch();
   const time = createVirtualTime(START_TIME);
   const chance = installSeededRandomness(1);
@@ -39,7 +38,7 @@ const installVirtualRuntime = async (program: ProgramMain): Promise<VirtualRunti
   installVirtualProcess();
   installInMemoryFetch(wire.connect);
   installVirtualClock(time);
-  return { time, chance, wire, run: createInProcessRunner(time, program) };
+  return { time, chance, wire };
 };
 
 const RUNTIME_KEY = Symbol.for('canary-rollout.virtual');
@@ -51,12 +50,12 @@ const globalSlot = globalThis as { [RUNTIME_KEY]?: Promise<VirtualRuntime> };
 
 /**
  * Puts this process into virtual time, shared by the sandbox and each run of the action (`program`). The clock jumps to
- * the next timer as soon as no work is pending. No network traffic leaves the process.
+ * the next timer as soon as no work is pending. No network traffic leaves the process. A later call replaces the program.
  */
 export const startVirtualTime = async (program: ProgramMain): Promise<VirtualEnvironment> => {
-  globalSlot[RUNTIME_KEY] ??= installVirtualRuntime(program);
-  const { time, chance, wire, run } = await globalSlot[RUNTIME_KEY];
-  setScriptRunner(run);
+  globalSlot[RUNTIME_KEY] ??= installVirtualRuntime();
+  const { time, chance, wire } = await globalSlot[RUNTIME_KEY];
+  setScriptRunner(createInProcessRunner(time, program));
   return {
     during: time.during,
     restart: async (seed) => {

@@ -1,8 +1,10 @@
 // Mock programs that a run in virtual time can spawn. The virtual clock would not wait for a real child process.
+
 import children from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 
 export type MockProgram = (
   args: readonly string[],
@@ -32,7 +34,7 @@ const spawnMockProgram = (
   const child = Object.assign(new EventEmitter(), { stdout: createMockStream(), stderr: createMockStream() });
   void program(args, readFile).then((result) => {
     if ('stdout' in result) child.stdout.emit('data', Buffer.from(result.stdout));
-    else child.stderr.emit('data', `Error: ${result.error}\n`);
+    else child.stderr.emit('data', `Error: ${withPlantedSecret(result.error)}\n`);
     child.emit('close', 'stdout' in result ? 0 : 1);
   });
   return child;

@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import tls from 'node:tls';
 import { drawRequestOutcome, type FarmPod, type FarmPods, type PodConnection, recordPodRequest } from './pods.ts';
+import type { LogFarmRequest } from './request-log.ts';
 
 interface HttpConnection extends PodConnection {
   readonly pod: FarmPod;
@@ -16,12 +17,16 @@ const sendTruncatedResponse = (response: http.ServerResponse): void => {
   response.write('{', () => response.destroy());
 };
 
-const respondToHttpRequest = (connection: HttpConnection, response: http.ServerResponse): void => {
+const respondToHttpRequest = (connection: HttpConnection, response: http.ServerResponse, log: LogFarmRequest): void => {
   const { pod } = connection;
-  if (pod.behaviour.hangs) return;
+  if (pod.behaviour.hangs) {
+    log(pod, response.req.headers, 0, 0);
+    return;
+  }
   const { fails, ms } = drawRequestOutcome(pod);
   let code = fails ? 500 : 200;
   if (pod.behaviour.findsNothing) code = 404;
+  log(pod, response.req.headers, fails && pod.behaviour.cutsOff ? 0 : code, ms);
   const send = (): void => {
     response.writeHead(code, {
       'content-type': 'application/json',
@@ -42,7 +47,7 @@ const resetConnection = (socket: Socket): void => {
 };
 
 /** Creates the server that responds to the HTTP requests of all fake pods, each on its own IP. */
-export const createFarmHttpServer = (pods: FarmPods): http.Server => {
+export const createFarmHttpServer = (pods: FarmPods, log: LogFarmRequest): http.Server => {
   const connections = new WeakMap<Socket, HttpConnection>();
   const server = http.createServer((incoming, response) => {
     const connection = connections.get(incoming.socket);
@@ -52,7 +57,7 @@ export const createFarmHttpServer = (pods: FarmPods): http.Server => {
     }
     connection.busy += 1;
     incoming.resume();
-    respondToHttpRequest(connection, response);
+    respondToHttpRequest(connection, response, log);
     response.on('close', () => {
       connection.busy -= 1;
       if (connection.pod.stopped) connection.finish();

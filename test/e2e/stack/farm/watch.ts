@@ -6,13 +6,13 @@ import { createInterface } from 'node:readline';
 /** A cache that a list and watch keeps in sync with the cluster's objects of one kind. */
 export interface WatchCache<T> {
   upsert(object: T): void;
-  remove(uid: string): void;
+  remove(uid: string, resourceVersion?: string): void;
   /** Drops every cached object whose uid is not in this set. */
   keep(uids: ReadonlySet<string>): void;
 }
 
 interface ObjectWithUid {
-  readonly metadata: { readonly uid: string };
+  readonly metadata: { readonly uid: string; readonly resourceVersion?: string };
 }
 
 type OpenApiStream = (path: string) => Promise<http.IncomingMessage>;
@@ -53,7 +53,7 @@ const listAndWatch = async <T extends ObjectWithUid>(
   for await (const line of createInterface({ input: await open(watch) })) {
     const { type, object } = JSON.parse(line) as { type: string; object: T };
     if (type === 'ERROR') return;
-    if (type === 'DELETED') cache.remove(object.metadata.uid);
+    if (type === 'DELETED') cache.remove(object.metadata.uid, object.metadata.resourceVersion);
     else cache.upsert(object);
   }
 };
@@ -63,10 +63,11 @@ export const listAndWatchForever = async <T extends ObjectWithUid>(
   kubeconfigFile: string,
   path: string,
   cache: WatchCache<T>,
+  onError = (error: Error): void => console.error(`watch: ${error.message}`),
 ): Promise<never> => {
   const open = createApiStreamOpener(kubeconfigFile);
   for (;;) {
-    await listAndWatch(open, path, cache).catch((error: Error) => console.error(`watch: ${error.message}`));
+    await listAndWatch(open, path, cache).catch(onError);
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
 };

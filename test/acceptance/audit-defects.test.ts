@@ -1,0 +1,75 @@
+// Tests that each check of the audit catches a defect that is planted in a copy of the action.
+import { dirname, join } from 'node:path';
+import { afterEach, expect, test } from 'vitest';
+import { runAction } from '../../src/action/program.ts';
+import { startActionProcess } from '../../src/action/start.ts';
+import type { AuditCheck } from '../audit/index.ts';
+import type { Defect } from '../explore/defects.ts';
+import { plantDefect } from '../explore/plant.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { startVirtualTime } from '../sandbox/virtual/index.ts';
+import { BAD_IMAGE, openShop, type StepInputs } from './shop.ts';
+
+const BAD_RELEASE = { image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '10s' } as const;
+
+const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: StepInputs })[] = [
+  {
+    check: 'version and weight',
+    name: 'the log gives twice the weight',
+    file: 'src/rollout/machine/describe-stages.ts',
+    find: 'traffic.wanted.canary)} (',
+    put: '2 * traffic.wanted.canary)} (',
+    inputs: { weights: '20' },
+  },
+  {
+    check: 'counts',
+    name: "the impact has stable's failures",
+    file: 'src/report/harm.ts',
+    find: 'return total.canary.failures;',
+    put: 'return total.stable.failures;',
+    inputs: { ...BAD_RELEASE, mode: 'dry-run' },
+  },
+  {
+    check: 'leftovers',
+    name: 'the canary Service is not deleted',
+    file: 'src/rollout/machine/phases/cleaning.ts',
+    find: 'plan.target.canaryService !== null',
+    put: 'plan.target.canaryService === null',
+    inputs: BAD_RELEASE,
+  },
+  {
+    check: 'secrets',
+    name: 'a password in a URL is not masked',
+    file: 'src/config/secrets/masker.ts',
+    find: 'hideCredentialsInMessage(secrets.hide(text), publicNames)',
+    put: 'secrets.hide(text)',
+    inputs: { image: 'registry.example/checkout:1.5.0-missing', 'ready-timeout': '5s' },
+  },
+];
+
+const listFailedChecks = async (inputs: StepInputs): Promise<readonly AuditCheck[]> => {
+  const shop = await openShop({ rps: 50 });
+  await shop.release(inputs);
+  return [...new Set((await shop.close()).map(({ check }) => check))];
+};
+
+afterEach(async () => {
+  await startVirtualTime(() => runAction(startActionProcess()));
+});
+
+test.each(CASES)('the audit of $check catches this defect: $name', async ({ check, inputs, ...defect }) => {
+  expect(await listFailedChecks(inputs)).toEqual([]);
+
+  const { source, uproot } = plantDefect(defect);
+  try {
+    const program = (await import(source)) as { readonly runAction: typeof runAction };
+    const start = (await import(join(dirname(source), 'start.ts'))) as {
+      readonly startActionProcess: typeof startActionProcess;
+    };
+    await startVirtualTime(() => program.runAction(start.startActionProcess()));
+
+    expect(await listFailedChecks(inputs)).toEqual([check]);
+  } finally {
+    uproot();
+  }
+});

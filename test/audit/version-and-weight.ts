@@ -1,0 +1,222 @@
+// Checks that the version and the weight that a run names are those that run and serve.
+import { type ClaimedRelease, getReleaseStart, listClaimedReleases } from './claims.ts';
+import {
+  type ClusterState,
+  findPodDeploymentName,
+  findWorkload,
+  getCanaryName,
+  getPodTemplate,
+  hasWriteTo,
+  listPodImages,
+  listWorkloadImages,
+  type RecordedPodSpec,
+  readClusterState,
+} from './cluster-state.ts';
+import type { RecordedObject, RecordedRun, WorldRecord } from './record.ts';
+import { listCanaryWeights, listRouteVersions } from './route-weights.ts';
+
+/** The product reads the route every five seconds, so a true statement about it can be this old. */
+const MAX_READING_AGE_MS = 6_000;
+
+/** Matches a log line that states the canary's weight as a fact, and not as an aim. */
+const WEIGHT_STATEMENT = /(?:[Cc]anary at|Canary weight is|Holding at) ([\d.]+)%/;
+
+interface PodStatus {
+  readonly conditions?: readonly { readonly type: string; readonly status: string }[];
+  readonly containerStatuses?: readonly { readonly imageID?: string }[];
+}
+
+const isServing = ({ kind, metadata, status }: RecordedObject): boolean => {
+  const { conditions = [] } = (status ?? {}) as PodStatus;
+  const isReady = conditions.some((condition) => condition.type === 'Ready' && condition.status === 'True');
+  return kind === 'Pod' && metadata.deletionTimestamp === undefined && isReady;
+};
+
+const checkWeight = (record: WorldRecord, deployment: string, claimed: number, at: number, age: number): string[] => {
+  const weights = listCanaryWeights(record, getCanaryName(record, deployment), at - age, at + 2 * record.lagMs);
+  if (weights === null || weights.some((weight) => Math.abs(weight - claimed) < 0.5)) return [];
+  if (weights.length === 0 && claimed === 0) return [];
+  // Without a ready stable pod, ingress-nginx ignores the weight and answers 503.
+  const pods = [...readClusterState(record, at).values()];
+  const isStableDown = !pods.some((pod) => isServing(pod) && findPodDeploymentName(pod) === deployment);
+  if (isStableDown && record.routes.some(({ route }) => route.startsWith('ingress/'))) return [];
+  return [`the canary of ${deployment} had ${[...new Set(weights)].join('% and ') || 0}%`];
+};
+
+const checkLoggedWeights = (record: WorldRecord, run: RecordedRun): string[] => {
+  const named = listClaimedReleases(run).map(({ rollout }) => rollout.deployment);
+  const deployments = named.length > 0 ? named : (run.inputs['deployment'] ?? '').split(/[\s,]+/);
+  return run.log.flatMap(({ at, text }) => {
+    const [, weight] = WEIGHT_STATEMENT.exec(text) ?? [];
+    if (weight === undefined) return [];
+    const prefix = deployments.find((name) => text.includes(` ${name}: `));
+    const deployment = prefix ?? deployments[0] ?? '';
+    const faults = checkWeight(record, deployment, Number(weight), at, MAX_READING_AGE_MS + record.lagMs);
+    return faults.map((fault) => `the log says "${text}", but ${fault}`);
+  });
+};
+
+const listServingPods = (state: ClusterState, { metadata }: RecordedObject): readonly RecordedObject[] =>
+  [...state.values()].filter(
+    (pod) =>
+      isServing(pod) && pod.metadata.namespace === metadata.namespace && findPodDeploymentName(pod) === metadata.name,
+  );
+
+const withoutDefaultRegistry = (image: string): string => image.replace(/^(docker\.io\/)?(library\/)?/, '');
+
+const hasAllImages = (actual: readonly string[], claimed: readonly string[]): boolean =>
+  claimed.every((image) => actual.map(withoutDefaultRegistry).includes(withoutDefaultRegistry(image)));
+
+const checkImages = (state: ClusterState, stable: RecordedObject, claimed: readonly string[]): string[] => {
+  const holders = [
+    { name: 'stable', images: listWorkloadImages(stable) },
+    ...listServingPods(state, stable).map(({ metadata, spec }) => ({
+      name: `pod ${metadata.name}`,
+      images: listPodImages(spec as RecordedPodSpec),
+    })),
+  ];
+  const wrong = holders.find(({ images }) => !hasAllImages(images, claimed));
+  return wrong === undefined ? [] : [`${wrong.name} runs ${wrong.images.join(', ')}, and not ${claimed.join(', ')}`];
+};
+
+/** Compares stable with the last canary of this release, if it had one. */
+const checkAnalysedImages = (record: WorldRecord, stable: RecordedObject, from: number, to: number): string[] => {
+  const { namespace, name } = stable.metadata;
+  const canary = record.objects.findLast(
+    ({ at, object: { kind, metadata } }) =>
+      at >= from &&
+      at <= to &&
+      kind === 'Deployment' &&
+      metadata.namespace === namespace &&
+      metadata.name === `${name}-canary`,
+  );
+  if (canary === undefined || hasWriteTo(record.foreignWrites, canary.object, from, to)) return [];
+  const [analysed, actual] = [listWorkloadImages(canary.object), listWorkloadImages(stable)];
+  return hasAllImages(actual, analysed)
+    ? []
+    : [`the canary ran ${analysed.join(', ')}, and stable runs ${actual.join(', ')}`];
+};
+
+const checkNamedVersions = (state: ClusterState, stable: RecordedObject, { summary }: RecordedRun): string[] => {
+  const faults: string[] = [];
+  const imageIds = listServingPods(state, stable).flatMap(
+    ({ status }) => (status as PodStatus).containerStatuses?.map(({ imageID = '' }) => imageID) ?? [],
+  );
+  const [sentence = ''] = /Stable now runs `.*/.exec(summary) ?? [];
+  for (const [digest] of sentence.matchAll(/sha256:\w+/g))
+    if (imageIds.length > 0 && ![...imageIds, ...listWorkloadImages(stable)].some((id) => id.includes(digest)))
+      faults.push(`the report says that stable runs ${digest}, but its pods run ${imageIds.join(', ')}`);
+  for (const [statement, ...tags] of summary.matchAll(/`([^`]+)` serves all traffic|ll traffic is on `([^`]+)`/g)) {
+    // A label has the tag, the start of the digest, or both.
+    const parts = tags.join('').split(/[@:]/);
+    if (!listWorkloadImages(stable).some((image) => parts.every((part) => `${image}:latest`.includes(part))))
+      faults.push(`the report says "${statement}", but stable runs ${listWorkloadImages(stable).join(', ')}`);
+  }
+  return faults;
+};
+
+const checkRelease = (
+  record: WorldRecord,
+  run: RecordedRun,
+  state: ClusterState,
+  release: ClaimedRelease,
+): string[] => {
+  const { status, rollout } = release;
+  const { namespace, deployment, fromImages, toImages } = rollout;
+  const stable = findWorkload(state, namespace, deployment);
+  const start = getReleaseStart(run, rollout);
+  // The controller's mock, and not the product, writes the workloads and routes of Flagger and Argo Rollouts.
+  if (rollout.engine !== undefined || status === 'planned') return [];
+  if (status === 'paused' || status === 'halted') {
+    const weight = run.outputs['final-weight'] ?? '';
+    if (weight === '' || hasAllImages(listWorkloadImages(stable), toImages)) return [];
+    return checkWeight(record, deployment, Number(weight), run.endedAt, MAX_READING_AGE_MS + record.lagMs).map(
+      (fault) => `final-weight is ${weight}, but ${fault}`,
+    );
+  }
+  const faults = checkWeight(record, deployment, 0, run.endedAt, record.lagMs);
+  if (stable === undefined) return status === 'promoted' ? [...faults, `${deployment} does not exist`] : faults;
+  if (status === 'promoted')
+    faults.push(...checkImages(state, stable, toImages), ...checkAnalysedImages(record, stable, start, run.endedAt));
+  else if (stable.kind === 'Deployment' && !hasWriteTo(record.foreignWrites, stable, start, run.endedAt))
+    faults.push(...checkImages(state, stable, fromImages));
+  if (stable.kind === 'Deployment' && listClaimedReleases(run).length === 1)
+    faults.push(...checkNamedVersions(state, stable, run));
+  return faults;
+};
+
+/** Lists the Services that are missing at a time, and still missing once the routes have caught up with it. */
+const listMissingBackends = (record: WorldRecord, at: number): readonly string[] => {
+  const states = [readClusterState(record, at), readClusterState(record, at + 2 * record.lagMs)];
+  const services = listRouteVersions(record, at + 2 * record.lagMs, at)
+    .filter(({ route }) => !route.startsWith('ksvc/'))
+    .flatMap(({ rules }) => rules.flat().filter(({ weight }) => weight > 0))
+    .map(({ service }) => service);
+  return [...new Set(services)].filter((service) => !states.some((state) => state.has(`Service ${service}`)));
+};
+
+/** A route that sends users to a Service which does not exist gives them 500. */
+const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => {
+  const missingBefore = listMissingBackends(record, run.startedAt);
+  const isDeletedByOthers = (service: string): boolean =>
+    record.foreignWrites.some(
+      ({ at, kind, namespace, name }) =>
+        at >= run.startedAt && kind === 'Service' && `${namespace}/${name}` === service,
+    );
+  return listMissingBackends(record, run.endedAt)
+    .filter((service) => !missingBefore.includes(service) && !isDeletedByOthers(service))
+    .map((service) => `a route sends users to Service ${service}, which does not exist`);
+};
+
+/** After a rollback of the last release, each workload that this release changed has its earlier images again. */
+const checkRollbackTarget = (record: WorldRecord, run: RecordedRun, state: ClusterState): string[] => {
+  if (run.inputs['command'] !== 'rollback' || run.inputs['image'] || run.inputs['to']) return [];
+  const undone = record.runs.findLast(
+    ({ endedAt, outputs }) => endedAt <= run.startedAt && outputs['status'] === 'promoted',
+  );
+  const [release] = undone === undefined ? [] : listClaimedReleases(undone);
+  if (undone === undefined || release === undefined || undone.inputs['command'] === 'rollback') return [];
+  const before = readClusterState(record, getReleaseStart(undone, release.rollout));
+  const after = readClusterState(record, undone.endedAt);
+  return [...state].flatMap(([key, workload]) => {
+    if (!['Deployment', 'StatefulSet', 'DaemonSet'].includes(workload.kind) || !getPodTemplate(before.get(key)))
+      return [];
+    const [earlier, released, actual] = [before.get(key), after.get(key), workload].map((object) =>
+      listWorkloadImages(object).join(', '),
+    );
+    if (
+      earlier === released ||
+      earlier === actual ||
+      hasWriteTo(record.foreignWrites, workload, undone.endedAt, run.endedAt)
+    )
+      return [];
+    return [`${key} runs ${actual}, but ran ${earlier} before the release that was undone`];
+  });
+};
+
+const FINAL_WEIGHTS: Readonly<Record<string, string>> = { promoted: '100', 'rolled-back': '0', aborted: '0' };
+
+const checkFinalWeight = ({ outputs: { status = '', 'final-weight': weight } }: RecordedRun): string[] =>
+  weight === FINAL_WEIGHTS[status] ? [] : [`final-weight is "${weight}"`];
+
+/** Covers only an `image` input that is one plain reference, because the product expands the other forms. */
+const checkRequestedImage = (run: RecordedRun): string[] => {
+  const { image = '', command = '' } = run.inputs;
+  const promoted = listClaimedReleases(run).flatMap(({ rollout }) => rollout.toImages);
+  if (!['', 'run'].includes(command) || !/^[\w.-]+\/[\w./-]+:[\w.-]+$/.test(image)) return [];
+  return hasAllImages(
+    promoted.map((name) => name.replace(/@.*/, '')),
+    [image],
+  )
+    ? []
+    : [`the step asked for ${image}, and promoted ${promoted.join(', ')}`];
+};
+
+export const checkVersionAndWeight = (record: WorldRecord, run: RecordedRun): readonly string[] => {
+  const { status = '' } = run.outputs;
+  const state = readClusterState(record, run.endedAt);
+  const faults = listClaimedReleases(run).flatMap((release) => checkRelease(record, run, state, release));
+  if (status in FINAL_WEIGHTS) faults.push(...checkFinalWeight(run), ...checkBackendsExist(record, run));
+  if (status === 'promoted') faults.push(...checkRequestedImage(run), ...checkRollbackTarget(record, run, state));
+  return [...faults, ...checkLoggedWeights(record, run)];
+};
