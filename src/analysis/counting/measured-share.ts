@@ -4,12 +4,12 @@
 // share is therefore measured only in periods with a fixed number of ready pods, each of which has been scraped.
 
 import type { PodRequestTally, ShareMeasurement, SharePeriod } from '../../model/metric.ts';
-import type { MetricState, Rollout } from '../../model/rollout.ts';
+import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
-import { ALL_TRAFFIC, type BasisPoints, type VersionRole } from '../../util/units.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms, type VersionRole } from '../../util/units.ts';
 import type { PollCounts } from './counting.ts';
 import { getPodFirstSeenTime } from './increments.ts';
-import { countScrapedAppPods } from './step-traffic.ts';
+import { listFirstPodScrapeTimes } from './step-traffic.ts';
 
 const VERSIONS: readonly VersionRole[] = ['canary', 'stable'];
 const NO_REQUESTS: ShareMeasurement['earlier'] = { canary: 0, stable: 0 };
@@ -45,6 +45,17 @@ const mergeTalliesByPod = (tallies: readonly PodRequestTally[]): readonly PodReq
   return [...merged.values()];
 };
 
+/**
+ * Counts a version's ready pods, or returns null if the series do not name them. The cluster is polled rarely during a
+ * step, so a pod that was first scraped since the last poll counts too.
+ */
+const countReadyPods = (observation: Observation, version: VersionRole, firstScrapes: readonly Ms[]): number | null => {
+  if (firstScrapes.length === 0) return null;
+  const { ready = 0, replicas = 0 } = observation[version] ?? {};
+  const newPods = firstScrapes.filter((at) => at > observation.at).length;
+  return Math.max(ready, Math.min(replicas, firstScrapes.length, ready + newPods));
+};
+
 /** Adds one poll's scrapes to the measurement. A version's entry is null if the poll had no usable data for it. */
 export const updateShareMeasurement = (
   rollout: Rollout,
@@ -53,9 +64,14 @@ export const updateShareMeasurement = (
 ): MetricState => {
   const { observation, stage } = rollout;
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
-  const countReadyPods = (version: VersionRole): number | null =>
-    countScrapedAppPods(rollout, metric, version) === 0 ? null : (observation[version]?.ready ?? 0);
-  const ready = { canary: countReadyPods('canary'), stable: countReadyPods('stable') };
+  const firstScrapes = {
+    canary: listFirstPodScrapeTimes(rollout, metric, 'canary'),
+    stable: listFirstPodScrapeTimes(rollout, metric, 'stable'),
+  };
+  const ready = {
+    canary: countReadyPods(observation, 'canary', firstScrapes.canary),
+    stable: countReadyPods(observation, 'stable', firstScrapes.stable),
+  };
   const before = metric.shareMeasurement;
   let earlier = before?.earlier ?? NO_REQUESTS;
   let period = before?.period ?? { ready, since: stage.verifiedAt, tallies: [], unconfirmed: [] };
@@ -63,7 +79,8 @@ export const updateShareMeasurement = (
   const areRequestsLost = VERSIONS.some((version) => polls[version]?.gap === 'lost');
   if (havePodsChanged || areRequestsLost || stage.verifiedAt > period.since) {
     if (!areRequestsLost) earlier = sumMeasuredRequests({ earlier, period });
-    period = { ready, since: Math.max(observation.at, stage.verifiedAt), tallies: [], unconfirmed: [] };
+    const since = Math.max(observation.at, stage.verifiedAt, ...firstScrapes.canary, ...firstScrapes.stable);
+    period = { ready, since, tallies: [], unconfirmed: [] };
   }
 
   const scrapes = [...period.unconfirmed];

@@ -16,14 +16,14 @@ const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, due: 0, answered: 0 };
  */
 const MAX_STRAY_REQUEST_SHARE = 0.03;
 
-/** Counts a version's pods that the metric's series name. A router's series name none of them. */
-export const countScrapedAppPods = (
+/** Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods. */
+export const listFirstPodScrapeTimes = (
   { plan: { target } }: Rollout,
   { cursors }: MetricState,
   version: VersionRole,
-): number => {
+): readonly Ms[] => {
   const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  return Object.keys(cursors).filter((key) => key.startsWith(keyPrefix)).length;
+  return Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(keyPrefix) ? [at] : []));
 };
 
 /**
@@ -31,7 +31,7 @@ export const countScrapedAppPods = (
  * those pods, because the share is then unknown.
  */
 export const computeScrapedPodShare = (rollout: Rollout, metric: MetricState, version: VersionRole): number => {
-  const scrapedPods = countScrapedAppPods(rollout, metric, version);
+  const scrapedPods = listFirstPodScrapeTimes(rollout, metric, version).length;
   return scrapedPods === 0 ? 1 : Math.min(1, scrapedPods / (rollout.observation?.[version]?.ready ?? 0));
 };
 

@@ -6,6 +6,7 @@ import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import { computeObservedShare } from '../../../src/rollout/machine/observed-share.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { VersionRole } from '../../../src/util/units.ts';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { buildStatusWithInstances } from '../rollout/counting.ts';
 import { EMPTY_OBSERVATION } from '../rollout/metric-polls.ts';
 import { buildThreeStepPlan } from '../rollout/plan.ts';
@@ -41,7 +42,7 @@ const podsArbitrary = fc
 const worldArbitrary: fc.Arbitrary<World> = fc.record({
   weight: fc.integer({ min: 1, max: 99 }),
   scrapeInterval: fc.constantFrom(1, 5, 15),
-  clusterPollInterval: fc.integer({ min: 1, max: 5 }),
+  clusterPollInterval: fc.integer({ min: 1, max: 12 }),
   pods: fc.record({ canary: podsArbitrary, stable: podsArbitrary }),
 });
 
@@ -99,6 +100,7 @@ test('the observed share is exact or absent, whenever pods become ready and are 
     fc.property(worldArbitrary, (world) => {
       expect(listObservedShares(world).filter((share) => share !== null && share !== 100 * world.weight)).toEqual([]);
     }),
+    { numRuns: chooseCaseCount(60, 500) },
   );
 });
 
