@@ -23,8 +23,9 @@ describe('a good release', () => {
   beforeAll(async () => {
     shop = await openShop({ post: true, rps: 200, github: { pulls: [{ number: 7, headSha: HEAD_SHA }] } });
     routeBefore = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+    // A step needs two scrapes of each new canary pod for an observed share.
     release = await shop.release(
-      { weights: '20, 50', metrics: ERRORS_METRIC, comment: 'auto', 'commit-status': 'auto' },
+      { weights: '20, 50', interval: '3s', metrics: ERRORS_METRIC, comment: 'auto', 'commit-status': 'auto' },
       { event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
     );
   });
@@ -83,7 +84,7 @@ describe('a good release', () => {
       steps: [buildExpectedStep(20), buildExpectedStep(50)],
       harm: { canaryRequests: expect.any(Number), canaryFailures: 0 },
       warnings: [],
-      findings: [{ rule: 'interval-short', severity: 'warning', where: '', message: expect.stringContaining('`1s`') }],
+      findings: [{ rule: 'interval-short', severity: 'warning', where: '', message: expect.stringContaining('`3s`') }],
     });
   });
 
