@@ -46,10 +46,10 @@ export const DEFECTS: readonly Defect[] = [
     put: 'helm.upgrade(true,',
   },
   {
-    name: 'a rollback deletes the new objects',
-    file: 'src/whole-release/tasks/early-objects.ts',
-    find: 'if (remainingRefs.length === 0) return TASK_DONE;',
-    put: "for (const ref of remainingRefs)\n      await writeWithConflictRetry(context, ref, (live) => live && { verb: 'delete', ref, contentType: 'application/json', body: { preconditions: { uid: live.metadata.uid } } });",
+    name: 'a rollback deletes the new data',
+    file: 'src/whole-release/tasks/rejection.ts',
+    find: 'if (keptRefs.includes(ref)) continue;',
+    put: '',
   },
   {
     name: 'the analysis always passes',
