@@ -4,6 +4,7 @@ import type { SecretMasker } from '../config/secrets/masker.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ApplicationSpec, GeneratedDocument } from '../model/application.ts';
+import type { RecordedRelease } from '../model/rollback-record.ts';
 import type { Tools } from '../ports/application.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -18,7 +19,6 @@ import {
 import { createHelmClient, type HelmClient } from './helm/client.ts';
 import { parseHelmCommand } from './helm/command.ts';
 import type { HelmRelease } from './helm/release.ts';
-import type { UndoneRelease } from './rollback/undone-release.ts';
 import {
   computeReleaseDigest,
   listConfigHooks,
@@ -64,7 +64,7 @@ export interface Application {
   /** The pending Helm revisions that this process is watching, keyed by the name of their release record. */
   readonly pendingRevisions: Map<string, PendingWatch>;
   /** The release that a rollback undoes, keyed by the rollback's own digest. */
-  readonly undoneReleases: Map<string, UndoneRelease>;
+  readonly undoneReleases: Map<string, RecordedRelease>;
   /** The objects that a Helm rollback restores, keyed by the number of their revision. */
   readonly correctedRevisions: Map<number, readonly KubeObject[]>;
   /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */

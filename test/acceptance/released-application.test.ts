@@ -109,5 +109,5 @@ test('aborts a rollout of several services that version db1b7385 paused', () =>
 
     expectStatus(await shop.release({ ...GROUP, command: 'abort' }), 'aborted', 'aborted-by-user', 1);
     expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
-    expectWholeReleaseCleanedUp(shop);
+    expectWholeReleaseCleanedUp(shop, []);
   }));

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
+import { NEW_DATA_OBJECTS } from '../sandbox/application.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { HELM_SECRET_PREFIX } from '../sandbox/helm.ts';
 import {
@@ -247,4 +248,16 @@ test('a re-run of a rollback that needed no canary does not undo it', () =>
       0,
     );
     expect(team.readTags('web', 'worker')).toEqual(['1', '1']);
+  }));
+
+test('rejects the rollback of a release that only added a claim, and restarts nothing', () =>
+  inTeam({ tool: 'apply', inputs: WEB, installed: buildRoutedService('web', '1') }, async (team) => {
+    await team.deploy(buildRoutedService('web', '2'));
+    await team.deploy([...buildRoutedService('web', '2'), ...NEW_DATA_OBJECTS]);
+    const stable = structuredClone(team.object('Deployment', 'web').spec);
+    const rollback = await rollBack(team);
+
+    expectStatus(rollback, 'rejected', 'nothing-to-roll-back', 1);
+    expectFinding(rollback, 'rollback-restores-nothing', 'error');
+    expect(team.object('Deployment', 'web').spec).toEqual(stable);
   }));

@@ -21,6 +21,7 @@ import {
   type IncrementOptions,
   resumeRestartedCounters,
 } from './increments.ts';
+import type { NewSeriesOptions } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
 import {
   type CounterSample,
@@ -57,7 +58,7 @@ export interface PollCounts extends Pick<MetricState, 'countedAhead'> {
   readonly dropped: readonly string[];
 }
 
-export interface CountingOptions {
+export interface CountingOptions extends NewSeriesOptions {
   readonly arm: VersionRole;
   /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
   readonly bounds: readonly (number | null)[];
@@ -75,8 +76,6 @@ export interface CountingOptions {
   readonly ignoreFirstMs: Ms;
   /** A pod that first appears after this time is assumed to have started counting at zero. */
   readonly bornAfter?: Ms | undefined;
-  readonly isNew?: (series: Series) => boolean;
-  readonly firstSince?: Ms | undefined;
   /** Only scrapes after this time are analysed. Defaults to `since`. */
   readonly analysedSince?: Ms;
   /**

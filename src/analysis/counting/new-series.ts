@@ -8,7 +8,6 @@ import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
 import type { Signals } from '../../model/signals.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { Ms } from '../../util/units.ts';
-import type { CountingOptions } from './counting.ts';
 import { getPodFirstSeenTime } from './increments.ts';
 
 /** Lists the series of a sample that count all requests. For a histogram, these are the `+Inf` buckets. */
@@ -49,6 +48,11 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
 const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
   step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.own === null);
 
+export interface NewSeriesOptions {
+  readonly isNew?: (series: Series) => boolean;
+  readonly firstSince?: Ms | undefined;
+}
+
 /**
  * Returns the options for counting the series of stable's updated pods from zero. Their first scrape would otherwise
  * only give a starting value, and the analysis of the updated stable would take one more scrape interval.
@@ -57,7 +61,7 @@ export const buildUpdatedStableSeriesOptions = (
   { plan, committedAt }: Rollout,
   { cursors }: MetricState,
   { since, signals }: { since: Ms; signals: Signals | undefined },
-): Pick<CountingOptions, 'isNew' | 'firstSince'> => {
+): NewSeriesOptions => {
   // Pods that served users during the update have counted requests before `since`. A resumed job cannot know which.
   const hasServedEarlier = isStableUpdatedUnderTraffic(plan) || Object.keys(cursors).length === 0;
   if (committedAt === null || hasServedEarlier || signals?.podLabel == null) return {};
@@ -75,7 +79,7 @@ export const buildNewSeriesOptions = (
   rollout: Rollout,
   { sampledAt, cursors }: MetricState,
   { stable, since, signals }: { stable: Sample | undefined; since: Ms; signals: Signals | undefined },
-): Pick<CountingOptions, 'isNew' | 'firstSince'> => {
+): NewSeriesOptions => {
   const { target, timings, engine } = rollout.plan;
   const hasHistory = listRequestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;

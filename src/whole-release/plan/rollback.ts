@@ -11,6 +11,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../model/application.ts';
 import { listNamedDeployments } from '../../model/group.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../../util/batches.ts';
@@ -21,7 +22,7 @@ import { readRecordToUndo } from '../objects/record.ts';
 import { withDataPreserved } from '../objects/retention.ts';
 import { workloadReadsConfig } from '../objects/workloads.ts';
 import { readRollbackRecords } from '../rollback/record-store.ts';
-import { type ReplacedObject, restoreReplacedObject } from '../rollback/replaced.ts';
+import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { listCreatedRefs, readUndoneWrites, type UndoneRelease } from '../rollback/undone-release.ts';
 import { computeReleaseDigest, type ResultOrFindings } from '../source.ts';
 import { findCreatedObjectsToKeep } from '../tasks/created-objects.ts';

@@ -2,6 +2,7 @@
 // may have grown since. So its manifest is corrected before `helm rollback` applies it.
 import { createFinding } from '../../findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
@@ -19,7 +20,6 @@ import { predictStoredObject } from '../tasks/dry-run.ts';
 import { createApiTimeoutSignal } from '../tasks/task.ts';
 import {
   listEntriesOfObject,
-  type ReplacedObject,
   restoreReplacedObject,
   toRecordedContent,
   withoutAllocatedAddresses,

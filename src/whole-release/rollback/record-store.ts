@@ -12,13 +12,13 @@ import {
   SECRET,
 } from '../../kube/objects/objects.ts';
 import type { RollbackRecordRef } from '../../model/application.ts';
+import { type ReplacedObject, replacedObjectsSchema } from '../../model/rollback-record.ts';
 import type { CallResult } from '../../ports/cluster.ts';
 import { asRecord, asString, parseJson } from '../../util/shape.ts';
 import type { Application } from '../application.ts';
 import { buildCreateObjectRequest, buildMergePatchRequest } from '../objects/apply.ts';
 import { computeReleaseDigest } from '../source.ts';
 import { createApiTimeoutSignal } from '../tasks/task.ts';
-import { type ReplacedObject, replacedObjectsSchema } from './replaced.ts';
 
 /** The steps of a release that add entries to its record, in the order in which they run. */
 const RECORDED_STEPS = ['prepare', 'promote', 'upgrade', 'finish'] as const;

@@ -1,10 +1,9 @@
 // The entries of a rollback record, and the objects that they restore. Everything here is pure.
-import { z } from 'zod';
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
 import { withoutConfigVersion } from '../../kube/objects/restarts.ts';
-import { applicationRefSchema } from '../../model/application.ts';
-import { asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
+import { asRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
 import { withoutAddedEntries } from '../objects/additions.ts';
 import { readLastAppliedConfig, withSpecFields } from '../objects/apply.ts';
@@ -12,20 +11,6 @@ import { withoutServerSetFields } from '../objects/merge.ts';
 import { isDataHoldingKind } from '../objects/retention.ts';
 import { undoObjectChange } from '../objects/undo.ts';
 import { getWorkloadPodTemplate, isJobOrPod, isRollingWorkloadKind } from '../objects/workloads.ts';
-
-const objectSchema = z.custom<KubeObject>((value) => isRecord(value) && isRecord(value['metadata']));
-
-export const replacedObjectsSchema = z.array(
-  z.object({
-    ref: applicationRefSchema,
-    /** The object as it was live just before the write. Null if the release created it. */
-    before: objectSchema.nullable(),
-    /** The object as the write was to leave it. Null if the release created or deleted it. */
-    after: objectSchema.nullable(),
-  }),
-);
-/** One write of a release. An object that is written in two steps, as stable is, has two entries. */
-export type ReplacedObject = Readonly<z.infer<typeof replacedObjectsSchema>[number]>;
 
 export const groupReplacedObjects = (
   entries: readonly ReplacedObject[],

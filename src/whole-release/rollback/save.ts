@@ -6,6 +6,7 @@ import {
   type KubeObject,
   SECRET,
 } from '../../kube/objects/objects.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { mapInBatches } from '../../util/batches.ts';
 import type { UnknownRecord } from '../../util/shape.ts';
@@ -34,7 +35,7 @@ import {
   openRollbackRecord,
   type RecordedStep,
 } from './record-store.ts';
-import { type ReplacedObject, toRecordedContent } from './replaced.ts';
+import { toRecordedContent } from './replaced.ts';
 import type { UpcomingWrite } from './upcoming-writes.ts';
 
 /** `followers` changes only images. Its Role cannot create Secrets, so nothing else may go into its record. */

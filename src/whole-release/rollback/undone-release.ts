@@ -1,7 +1,7 @@
 // Looks up what the release that a rollback undoes did to one object. Planning and the tasks both use this, so that
 // the version that is analysed is the version that is written.
 import { createListRef, type KubeObject, type ObjectRef, REPLICA_SET, toCacheKey } from '../../kube/objects/objects.ts';
-import type { ReleaseRecord } from '../../model/application.ts';
+import type { RecordedRelease, ReplacedObject } from '../../model/rollback-record.ts';
 import type { CallResult } from '../../ports/cluster.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
@@ -21,14 +21,11 @@ import {
 } from '../tasks/task.ts';
 import { readPreviousManifest } from './previous-annotations.ts';
 import { readRollbackRecords } from './record-store.ts';
-import { groupReplacedObjects, listEntriesOfObject, type ReplacedObject, toRecordedContent } from './replaced.ts';
+import { groupReplacedObjects, listEntriesOfObject, toRecordedContent } from './replaced.ts';
 
-export interface UndoneRelease {
+export interface UndoneRelease extends RecordedRelease {
   readonly application: Application;
   readonly stable: ObjectRef;
-  readonly record: Pick<ReleaseRecord, 'via' | 'digest' | 'keyOwner' | 'changes' | 'openRollback'>;
-  /** The entries of its rollback record. An earlier version of the action wrote none. */
-  readonly entries: readonly ReplacedObject[];
 }
 
 const hasSamePodTemplate = (a: KubeObject | null, b: KubeObject | null): boolean =>
@@ -112,9 +109,11 @@ const readUndoneRelease = async (context: TaskContext): Promise<TaskInput<Undone
 };
 
 export const loadUndoneRelease = async (context: TaskContext): Promise<TaskInput<UndoneRelease>> => {
-  const { undoneReleases } = context.application;
+  const { application, stable } = context;
+  const { undoneReleases } = application;
   const cachedRelease = undoneReleases.get(context.plan.digest);
-  const release = cachedRelease === undefined ? await readUndoneRelease(context) : ok(cachedRelease);
+  const release =
+    cachedRelease === undefined ? await readUndoneRelease(context) : ok({ ...cachedRelease, application, stable });
   if (release.ok) undoneReleases.set(context.plan.digest, release.value);
   return release;
 };

@@ -1,5 +1,6 @@
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { GeneratedDocument } from '../../model/application.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { InstalledRevision } from '../application.ts';
 import type { HelmClient } from '../helm/client.ts';
@@ -11,7 +12,6 @@ import { buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.t
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
 import { isHookRetainedOnRollback } from '../objects/retention.ts';
 import { formatObjectName, isSameKubeObject } from '../plan/compare.ts';
-import type { ReplacedObject } from '../rollback/replaced.ts';
 import { findCreatedObjectsToKeep } from './created-objects.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { correctWorkloadsAfterRollback, readAutoscaledWorkloads } from './helm-workloads.ts';

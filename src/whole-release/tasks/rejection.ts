@@ -2,6 +2,7 @@
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { Plan } from '../../model/plan.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
@@ -20,7 +21,7 @@ import { holdsDataOfOthers, withDataPreserved } from '../objects/retention.ts';
 import { getWorkloadPodTemplate, listWorkloadImages } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
-import { listEntriesOfObject, type ReplacedObject, restoreReplacedObject } from '../rollback/replaced.ts';
+import { listEntriesOfObject, restoreReplacedObject } from '../rollback/replaced.ts';
 import { findCreatedObjectsToKeep } from './created-objects.ts';
 import { deleteObjectIfSafe, isClaimOperatorResource } from './delete.ts';
 import { formatDeleteCommands, formatObjectNames } from './early-objects.ts';

@@ -5,13 +5,13 @@ import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../kube/objects/objects.ts';
 import { type GeneratedDocument, generatedDocumentsSchema } from '../../model/application.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
 import { asRecord, asString, parseJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
-import type { ReplacedObject } from '../rollback/replaced.ts';
 import { loadUndoneRelease } from '../rollback/undone-release.ts';
 import {
   hasSameReleaseDigest,
