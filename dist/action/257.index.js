@@ -443,7 +443,7 @@ const formatMigrationHeadline = ({ migrations }) => {
  * Masks credentials in a block of the migration report. The report never quotes credential fields, but a credential may
  * also appear in another field.
  */
-const redactCredentials = (block) => (0,redact/* createSecretFragmentRedactor */.d)((0,credentials/* findCredentialsInText */.Sq)(block))(block);
+const redactCredentials = (block) => (0,redact/* createSecretFragmentRedactor */.dq)((0,credentials/* findCredentialsInText */.Sq)(block))(block);
 const renderMigrationReportBlocks = (result, isForLog) => {
     const { migrations, skipped } = result;
     const blocks = [`⚪ **${formatMigrationHeadline(result)}**`];
@@ -4816,8 +4816,8 @@ const convertAllReleases = (migrationSources, request) => {
 var rejection = __webpack_require__(99574);
 // EXTERNAL MODULE: ./lib/routers/index.js + 100 modules
 var routers = __webpack_require__(54168);
-// EXTERNAL MODULE: ./lib/bootstrap/compose.js + 170 modules
-var compose = __webpack_require__(32014);
+// EXTERNAL MODULE: ./lib/bootstrap/compose.js + 169 modules
+var compose = __webpack_require__(14056);
 // EXTERNAL MODULE: ./lib/bootstrap/configure.js
 var configure = __webpack_require__(80718);
 // EXTERNAL MODULE: ./lib/bootstrap/early-warnings.js
