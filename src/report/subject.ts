@@ -110,14 +110,13 @@ const formatOldAndNewImage = (plan: Plan): VersionLabels => {
 };
 
 /**
- * Formats the version that traffic returns to. This is the old version, or a hotfix that was deployed to stable after a
- * halt.
+ * Formats the version that traffic returns to. This is the old version, or a hotfix that was deployed to stable during
+ * the rollout.
  */
 export const formatRollbackTargetVersion = (rollout: Rollout): InlineText => {
-  const isChanged = rollout.reason?.code === 'stable-changed';
-  const stable =
-    (rollout.undoes || isChanged) && !isStableStillOnOldVersion(rollout) ? rollout.observation?.stable : null;
-  const isHotfix = stable != null && (isChanged || stable.isReleased !== true);
+  const stable = isStableStillOnOldVersion(rollout) ? null : rollout.observation?.stable;
+  // While a promotion is being undone, stable has the new version until it is reverted.
+  const isHotfix = stable != null && !(rollout.undoes && stable.isReleased === true);
   if (isHotfix) return formatOldAndNewImage({ ...rollout.plan, fromImages: stable.images }).from;
   return formatOldAndNewVersion(rollout.plan).from;
 };
