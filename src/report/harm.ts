@@ -68,6 +68,7 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   findDelayedErrorCountProvider(rollout.plan) !== null ||
   metric.isPartial === true ||
   hasUncountedCanaryGap(metric) ||
+  (rollout.reason?.code === 'metric-no-data' && metric.total.canary.requests === 0) ||
   // Under Flagger or Argo Rollouts, each job counts from its own start.
   (rollout.plan.engine !== undefined && rollout.unwatched.length > 0) ||
   (rollout.pods?.canary.restarts ?? 0) > 0 ||
@@ -141,6 +142,8 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   }
   if (rollout.reason?.cause === 'unanswered')
     return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
+  if (harm.isLowerBound && harm.requests === 0)
+    return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}, because none of the canary's requests was counted.`;
   if (harm.isLowerBound && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))

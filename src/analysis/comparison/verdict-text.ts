@@ -80,7 +80,7 @@ const selectShownCounts = (
  * bound is added, such as `slower than 250 ms`.
  */
 const formatRateComparison = (
-  { spec }: ScoredMetric,
+  { spec, state }: ScoredMetric,
   stream: EvidenceStream,
   start: EvidenceStart | null,
   context: AnalysisContext,
@@ -88,7 +88,10 @@ const formatRateComparison = (
   const { counts, period } = selectShownCounts(stream, start, context);
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
   const boundText = stream.bound === null ? '' : ` slower than ${formatNumber(stream.bound, unit)}`;
-  return `${formatFailureRates(counts)}${boundText}${period}`;
+  // The step's own counts start again after a recheck, and leave out the scrapes before its weight was confirmed.
+  const exceedsStep = context.subject === 'canary' && counts.canary.requests > state.step.canary.requests + 0.5;
+  const stepPeriod = exceedsStep ? ` since step ${(context.step ?? 0) + 1} began` : '';
+  return `${formatFailureRates(counts)}${boundText}${period || stepPeriod}`;
 };
 
 /**
