@@ -153,24 +153,28 @@ const checkStepMetric = (
   const { name, requests, failures, explanation } = metric;
   if (requests === null || failures === null) return [];
   const claim = `at ${step.weight}%, ${name} of`;
+  const column = /latency > [\d.]+ m?s/.exec(run.summary)?.[0] ?? '';
   const faults = ROLES.flatMap((role) =>
     checkFraction(
       `${claim} ${role}`,
       failures[role],
       requests[role],
       sent?.inStep[role],
-      findFailureTest(name, /latency > [\d.]+ m?s/.exec(run.summary)?.[0] ?? ''),
+      findFailureTest(name, column),
     ),
   );
   const [text, ...groups] = EXPLAINED_RATES.exec(explanation) ?? [];
   // Without requests of its own, stable is shown with those from before the rollout.
   if (text === undefined || requests.stable === 0) return faults;
+  // A latency is tested at several bounds. The table shows one, and the verdict the most telling.
+  const [, bound] = /slower than (\S+ m?s)/.exec(text) ?? [];
+  const hasSameBound = bound === undefined || column.endsWith(`> ${bound}`);
   for (const [index, role] of ROLES.entries()) {
     const [part, whole] = [parseCount(groups[2 * index]), parseCount(groups[2 * index + 1])];
     faults.push(
       ...checkFraction(`${claim} ${role} in its verdict`, part, whole, sent?.soFar[role], findFailureTest(name, text)),
     );
-    if (groups[4] === undefined && (part !== failures[role] || whole !== requests[role]))
+    if (groups[4] === undefined && ((hasSameBound && part !== failures[role]) || whole !== requests[role]))
       faults.push(
         `${claim} ${role} is ${part}/${whole} in its verdict, and ${failures[role]}/${requests[role]} in the table`,
       );
@@ -239,7 +243,9 @@ const checkPrintedRates = ({ unmaskedText }: RecordedRun): string[] =>
 const checkPrintedImpact = (run: RecordedRun): string[] => {
   const harm = readClaimedResult(run)?.harm;
   const [text, atLeast, failures, requests] =
-    /(At least )?([\d,]+) user requests? failed\** out of (?:at least )?([\d,]+)/.exec(run.summary) ?? [];
+    /\*\*Impact\*\*: \**(At least )?([\d,]+) user requests? failed\** out of (?:at least )?([\d,]+)/.exec(
+      run.summary,
+    ) ?? [];
   if (text === undefined || harm === undefined || listClaimedReleases(run).length !== 1) return [];
   const agrees =
     parseCount(failures) === harm.canaryFailures &&

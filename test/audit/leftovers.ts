@@ -107,7 +107,9 @@ export const checkLeftovers = (record: WorldRecord, run: RecordedRun): readonly 
   const start = findBaselineTime(record, run);
   // Under Flagger or Argo Rollouts, the release is a change of the pod template, which the controller does not undo.
   const hasController = record.objects.some(({ object }) => object.kind === 'Canary' || object.kind === 'Rollout');
-  if (isOverlapped || hasController || start === null) return [];
+  // With `on-failure: hold`, the rollout stays open until a later run ends it.
+  const isHeld = run.log.some(({ text }) => / Keeping Deployment \S+ for /.test(text));
+  if (isOverlapped || hasController || isHeld || start === null) return [];
   const [before, after] = [readClusterState(record, start), readClusterState(record, run.endedAt)];
   const stables = listClaimedReleases(run).map(({ rollout }) =>
     findWorkload(after, rollout.namespace, rollout.deployment),

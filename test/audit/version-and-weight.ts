@@ -97,6 +97,12 @@ const checkAnalysedImages = (record: WorldRecord, stable: RecordedObject, from: 
     : [`the canary ran ${analysed.join(', ')}, and stable runs ${actual.join(', ')}`];
 };
 
+/** A label has some parts of an image reference. It cuts a digest or a commit SHA to 12 characters. */
+const isLabelOf = (image: string, label: string): boolean => {
+  const parts = `${image}:latest`.split(/[/:@]/).flatMap((part) => [part, part.slice(0, 12)]);
+  return label.split(/[/:@]/).every((part) => parts.includes(part));
+};
+
 const checkNamedVersions = (state: ClusterState, stable: RecordedObject, { summary }: RecordedRun): string[] => {
   const faults: string[] = [];
   const imageIds = listServingPods(state, stable).flatMap(
@@ -106,10 +112,8 @@ const checkNamedVersions = (state: ClusterState, stable: RecordedObject, { summa
   for (const [digest] of sentence.matchAll(/sha256:\w+/g))
     if (imageIds.length > 0 && ![...imageIds, ...listWorkloadImages(stable)].some((id) => id.includes(digest)))
       faults.push(`the report says that stable runs ${digest}, but its pods run ${imageIds.join(', ')}`);
-  for (const [statement, ...tags] of summary.matchAll(/`([^`]+)` serves all traffic|ll traffic is on `([^`]+)`/g)) {
-    // A label has the tag, the start of the digest, or both.
-    const parts = tags.join('').split(/[@:]/);
-    if (!listWorkloadImages(stable).some((image) => parts.every((part) => `${image}:latest`.includes(part))))
+  for (const [statement, ...tags] of summary.matchAll(/`([^`]+)` serves all traffic|[Aa]ll traffic is on `([^`]+)`/g)) {
+    if (!listWorkloadImages(stable).some((image) => isLabelOf(image, tags.join(''))))
       faults.push(`the report says "${statement}", but stable runs ${listWorkloadImages(stable).join(', ')}`);
   }
   return faults;
