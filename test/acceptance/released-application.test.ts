@@ -20,7 +20,7 @@ const writeApplicationFiles = async (via: ReleaseMethod): Promise<WholeApp> => {
 const inRestoredShop = (version: string, name: string, body: (shop: Shop) => Promise<void>) =>
   inShop({ objects: [] }, async (shop) => {
     await restoreReleasedSnapshot(shop, readReleasedSnapshot(version, name));
-    await shop.ready('shop', name.startsWith('group') ? 'web' : 'checkout');
+    await shop.ready('shop', /^(?:group|pruned)/.test(name) ? 'web' : 'checkout');
     await body(shop);
   })();
 
@@ -110,4 +110,15 @@ test('aborts a rollout of several services that version db1b7385 paused', () =>
     expectStatus(await shop.release({ ...GROUP, command: 'abort' }), 'aborted', 'aborted-by-user', 1);
     expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
     expectWholeReleaseCleanedUp(shop, []);
+  }));
+
+test('does not route to a Service that version db1b7385 pruned, and fails', () =>
+  inRestoredShop('db1b7385', 'pruned-service', async (shop) => {
+    const rollback = await shop.release({ ...ROLLBACK, deployment: 'web', route: '' });
+
+    expectStatus(rollback, 'halted', 'release-incomplete', 1);
+    expect(rollback.result.reason).toContain('HTTPRoute search');
+    expect(getImageTag(getFirstContainerImage(shop.object('Deployment', 'web')))).toBe('1');
+    expect(JSON.stringify(shop.object('HTTPRoute', 'search').spec)).toContain('finder');
+    expect(shop.object('Deployment', 'finder').metadata.deletionTimestamp).toBeUndefined();
   }));

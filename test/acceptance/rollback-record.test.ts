@@ -10,8 +10,7 @@ import {
   buildDeploymentManifest,
   buildManifest,
   buildRoutedService,
-  buildRouteManifest,
-  buildServiceManifest,
+  buildShopWithSearch,
 } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
 import { buildNumberedRun } from './lifecycle.ts';
@@ -113,29 +112,22 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
     }));
 });
 
-const withLabel = (object: KubeObject): KubeObject => ({
-  ...object,
-  metadata: { ...object.metadata, labels: { part: 'shop' } },
-});
-
 test('restores a pruned service before its route, and deletes the one that replaced it', () => {
-  const build = (tag: string, backend: string) =>
-    [
-      ...buildRoutedService('web', tag),
-      ...[buildDeploymentManifest(backend, tag), buildServiceManifest(backend), buildRouteManifest('search', backend)],
-    ].map(withLabel);
-  return inTeam({ tool: 'apply', inputs: { ...WEB, ...FAST }, installed: build('1', 'search') }, async (team) => {
-    const lastApplied = team.object('Service', 'search').metadata.annotations;
-    await team.deploy(build('2', 'finder'), { prune: 'part=shop' });
-    expect(listObjectNames(team, 'v1', 'Service')).toEqual(['finder', 'web']);
+  return inTeam(
+    { tool: 'apply', inputs: { ...WEB, ...FAST }, installed: buildShopWithSearch('1', 'search') },
+    async (team) => {
+      const lastApplied = team.object('Service', 'search').metadata.annotations;
+      await team.deploy(buildShopWithSearch('2', 'finder'), { prune: 'part=shop' });
+      expect(listObjectNames(team, 'v1', 'Service')).toEqual(['finder', 'web']);
 
-    expectStatus(await rollBack(team), 'promoted', 'completed', 0);
-    expect(listObjectNames(team, 'v1', 'Service')).toEqual(['search', 'web']);
-    expect(listObjectNames(team, 'apps/v1', 'Deployment')).toEqual(['search', 'web']);
-    expect(Object.keys(team.object('Service', 'search').metadata.annotations ?? {})).toEqual(
-      Object.keys(lastApplied ?? {}),
-    );
-  });
+      expectStatus(await rollBack(team), 'promoted', 'completed', 0);
+      expect(listObjectNames(team, 'v1', 'Service')).toEqual(['search', 'web']);
+      expect(listObjectNames(team, 'apps/v1', 'Deployment')).toEqual(['search', 'web']);
+      expect(Object.keys(team.object('Service', 'search').metadata.annotations ?? {})).toEqual(
+        Object.keys(lastApplied ?? {}),
+      );
+    },
+  );
 });
 
 test('restores all of 522 changed objects', () => {
@@ -260,4 +252,13 @@ test('rejects the rollback of a release that only added a claim, and restarts no
     expectStatus(rollback, 'rejected', 'nothing-to-roll-back', 1);
     expectFinding(rollback, 'rollback-restores-nothing', 'error');
     expect(team.object('Deployment', 'web').spec).toEqual(stable);
+  }));
+
+test('does not bring back a follower that was deleted after the release', () =>
+  inTeam({ tool: 'apply', inputs: { ...WEB, ...FAST }, installed: buildApp('1') }, async (team) => {
+    await team.release({ image: 'registry.example/web:2', followers: 'deployment/worker' });
+    team.cluster.delete('apps/v1', 'Deployment', 'shop', 'worker');
+
+    expectStatus(await rollBack(team), 'promoted', 'completed', 0);
+    expect([...team.readTags('web'), ...listObjectNames(team, 'apps/v1', 'Deployment')]).toEqual(['1', 'web']);
   }));

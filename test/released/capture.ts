@@ -8,7 +8,9 @@ import { buildGroupRelease, inGroupShop } from '../acceptance/group-shop.ts';
 import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/log-lines.ts';
 import { startShopRelease } from '../acceptance/rollout-control.ts';
 import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/shop.ts';
+import { inTeam } from '../acceptance/team.ts';
 import { installApplication, type ReleaseMethod } from '../sandbox/application.ts';
+import { buildShopWithSearch } from '../sandbox/manifests.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { takeReleasedSnapshot } from './snapshot.ts';
 
@@ -124,3 +126,11 @@ for (const [name, inputs, status] of GROUP_CASES.filter(isSelected))
     if (outputs['status'] !== status) throw new Error(`it ended as ${JSON.stringify(outputs)}`);
     saveSnapshot(team, name);
   });
+if (isSelected(['pruned-service']))
+  await inTeam(
+    { tool: 'apply', inputs: { deployment: 'web' }, installed: buildShopWithSearch('1', 'search') },
+    async (team) => {
+      await team.deploy(buildShopWithSearch('2', 'finder'), { prune: 'part=shop' });
+      saveSnapshot(team, 'pruned-service');
+    },
+  );

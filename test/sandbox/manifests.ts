@@ -47,3 +47,10 @@ export const buildRoutedService = (name: string, tag: string, options = {}) => [
   buildServiceManifest(name),
   buildRouteManifest(name),
 ];
+
+/** Builds `web`, and a second route to the service `backend`. Every object has the label `part: shop`, for `prune`. */
+export const buildShopWithSearch = (tag: string, backend: string): readonly KubeObject[] =>
+  [
+    ...buildRoutedService('web', tag),
+    ...[buildDeploymentManifest(backend, tag), buildServiceManifest(backend), buildRouteManifest('search', backend)],
+  ].map((object) => ({ ...object, metadata: { ...object.metadata, labels: { part: 'shop' } } }));

@@ -7,8 +7,10 @@ import {
   formatObjectRef,
   type KubeObject,
   type ObjectRef,
+  SECRET,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
+import { mergePermissions } from '../../kube/objects/rbac.ts';
 import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../model/application.ts';
 import { listNamedDeployments } from '../../model/group.ts';
 import type { ReplacedObject } from '../../model/rollback-record.ts';
@@ -19,6 +21,7 @@ import { toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { readCreatingRolloutId } from '../objects/apply.ts';
 import { readRecordToUndo } from '../objects/record.ts';
+import { refersToObject } from '../objects/references.ts';
 import { withDataPreserved } from '../objects/retention.ts';
 import { workloadReadsConfig } from '../objects/workloads.ts';
 import { readRollbackRecords } from '../rollback/record-store.ts';
@@ -45,19 +48,33 @@ export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
     `Roll back ${names.join(', ')} in a separate step first, or release the earlier commit`,
   );
 
+/** Reports the missing permissions together, with their Role. If none is missing, reports the errors as they are. */
+const rejectUnreadable = async (
+  { application: { cluster }, namespace, signal }: PlanningContext,
+  forbiddenRefs: readonly Omit<ObjectRef, 'name'>[],
+  errors: readonly Finding[],
+): Promise<ResultOrFindings<never>> => {
+  const permissions = forbiddenRefs
+    .filter((ref) => ref.namespace !== '')
+    .map((ref) => buildObjectPermission(ref, ['get', 'create', 'patch']));
+  const denied =
+    permissions.length === 0
+      ? []
+      : await checkRbacPermissions(cluster, mergePermissions(permissions), namespace, signal);
+  return problem(denied.length > 0 ? denied : errors);
+};
+
 /** Reads the entries of a release's rollback records. The value is null if one of them was deleted or changed. */
 export const readRecordedEntries = async (
-  { application, namespace, signal }: PlanningContext,
+  planning: PlanningContext,
   { rollbackRecords = [] }: ReleaseRecord,
 ): Promise<ResultOrFindings<readonly ReplacedObject[] | null>> => {
-  const { cluster } = application;
+  const { application, namespace } = planning;
   const result = await readRollbackRecords(application, namespace, rollbackRecords);
   if (result.kind === 'ok') return ok(result.value);
   if (result.kind === 'missing') return ok(null);
-  const permission = buildObjectPermission({ apiVersion: 'v1', kind: 'Secret', plural: 'secrets', namespace }, ['get']);
-  const denied =
-    result.kind === 'forbidden' ? await checkRbacPermissions(cluster, [permission], namespace, signal) : [];
-  return problem(denied.length > 0 ? denied : [toApiErrorFinding(result, 'the rollback record', cluster.server)]);
+  const error = toApiErrorFinding(result, 'the rollback record', application.cluster.server);
+  return rejectUnreadable(planning, result.kind === 'forbidden' ? [{ ...SECRET, namespace }] : [], [error]);
 };
 
 interface UndoneObject {
@@ -68,24 +85,29 @@ interface UndoneObject {
 }
 
 const readUndoneObjects = async (
-  { application: { cluster }, signal }: PlanningContext,
+  planning: PlanningContext,
   release: UndoneRelease,
 ): Promise<ResultOrFindings<readonly UndoneObject[]>> => {
+  const {
+    application: { cluster },
+    signal,
+  } = planning;
+  const forbiddenRefs: ObjectRef[] = [];
   const createdKeys = new Set(listCreatedRefs(release).map(toCacheKey));
   const refs = new Map([...release.entries, ...release.record.changes].map(({ ref }) => [toCacheKey(ref), ref]));
   const findings: Finding[] = [];
   const objects = await mapInBatches([...refs], async ([key, ref]): Promise<readonly UndoneObject[]> => {
     if (createdKeys.has(key)) return [];
     const result = await cluster.read(ref, signal);
+    if (result.kind === 'forbidden') forbiddenRefs.push(ref);
     const live = result.kind === 'ok' ? result.value : null;
-    // The comparison with the cluster reports a missing permission, together with the others.
-    const isRead = result.kind === 'ok' || result.kind === 'missing' || result.kind === 'forbidden';
-    const writes = isRead ? await readUndoneWrites(release, ref, live) : result;
+    const writes =
+      result.kind === 'ok' || result.kind === 'missing' ? await readUndoneWrites(release, ref, live) : result;
     if (writes.kind === 'ok') return [{ ref, live, writes: writes.value }];
     findings.push(toApiErrorFinding(writes, formatObjectRef(ref), cluster.server));
     return [];
   });
-  return findings.length > 0 ? problem(findings) : ok(objects.flat());
+  return findings.length > 0 ? rejectUnreadable(planning, forbiddenRefs, findings) : ok(objects.flat());
 };
 
 /** Lists the Deployments in `deployment` that the last release of stable did not make. */
@@ -138,6 +160,49 @@ const checkUnknownObjects = (
 const hadCanary = ({ changes }: ReleaseRecord, ref: ObjectRef): boolean =>
   changes.some((change) => change.when === 'canary' && toCacheKey(change.ref) === toCacheKey(ref));
 
+interface SortedObjects {
+  /** The objects that the rollback releases, in their earlier version. */
+  readonly objects: KubeObject[];
+  /** The objects that cannot be restored. */
+  readonly unknownObjects: UndoneObject[];
+  /** The objects that are not restored, or only in part, because data would be lost. */
+  readonly dataRefs: ObjectRef[];
+}
+
+const sortUndoneObjects = async (
+  { application }: PlanningContext,
+  { changes }: ReleaseRecord,
+  undoneObjects: readonly UndoneObject[],
+): Promise<SortedObjects> => {
+  // A workload that was only restarted is released as it is, so that it restarts again with the earlier config.
+  const isUnknown = ({ ref, writes }: UndoneObject): boolean =>
+    writes.length === 0 &&
+    changes.some((change) => change.action !== 'restart' && toCacheKey(change.ref) === toCacheKey(ref));
+  const lostServices = undoneObjects
+    .filter((undone) => isUnknown(undone) && undone.live === null && undone.ref.kind === 'Service')
+    .map(({ ref }) => ({ ...ref, metadata: ref }));
+
+  const sorted: SortedObjects = { objects: [], unknownObjects: [], dataRefs: [] };
+  for (const undone of undoneObjects) {
+    const { ref, live, writes } = undone;
+    const restored = restoreReplacedObject(writes, live);
+    // A route that went back to a Service that is gone would answer every request with an error.
+    const routesToLostService =
+      restored !== null &&
+      ref.kind !== DEPLOYMENT.kind &&
+      lostServices.some((service) => refersToObject(restored, service));
+    if (isUnknown(undone) || routesToLostService) sorted.unknownObjects.push(undone);
+    else if (restored === null) continue;
+    else if (live !== null && (await isClaimOperatorResource(application, live))) sorted.dataRefs.push(ref);
+    else {
+      const preserved = withDataPreserved(restored, live);
+      sorted.objects.push(preserved);
+      if (toCanonicalJson(preserved) !== toCanonicalJson(restored)) sorted.dataRefs.push(ref);
+    }
+  }
+  return sorted;
+};
+
 export const buildRollbackFromRecord = async (
   planning: PlanningContext,
   record: ReleaseRecord,
@@ -152,24 +217,7 @@ export const buildRollbackFromRecord = async (
   const releasedApart = listDeploymentsReleasedApart(planning, record, undoneObjects.value);
   if (releasedApart.length > 0) return problem([buildReleasedApartFinding(releasedApart)]);
 
-  const objects: KubeObject[] = [];
-  const unknownObjects: UndoneObject[] = [];
-  const dataRefs: ObjectRef[] = [];
-  const wasOnlyRestarted = (ref: ObjectRef): boolean =>
-    record.changes.every((change) => change.action === 'restart' || toCacheKey(change.ref) !== toCacheKey(ref));
-  for (const undone of undoneObjects.value) {
-    const { ref, live, writes } = undone;
-    const restored = restoreReplacedObject(writes, live);
-    // A workload that was only restarted is listed as it is, so that it is restarted again with the earlier config.
-    if (writes.length === 0 && !wasOnlyRestarted(ref)) unknownObjects.push(undone);
-    else if (restored === null) continue;
-    else if (live !== null && (await isClaimOperatorResource(application, live))) dataRefs.push(ref);
-    else {
-      objects.push(withDataPreserved(restored, live));
-      if (toCanonicalJson(objects.at(-1)) !== toCanonicalJson(restored)) dataRefs.push(ref);
-    }
-  }
-
+  const { objects, unknownObjects, dataRefs } = await sortUndoneObjects(planning, record, undoneObjects.value);
   const warnings = [...checkUnknownObjects(planning, record, unknownObjects, objects)];
   if (dataRefs.length > 0) warnings.push(buildDataPreservedFinding(dataRefs));
   const unrestoredNames = unknownObjects.length === 0 ? [] : [formatObjectNames(unknownObjects.map(({ ref }) => ref))];

@@ -3,7 +3,7 @@ import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
 import { withoutConfigVersion } from '../../kube/objects/restarts.ts';
 import type { ReplacedObject } from '../../model/rollback-record.ts';
-import { asRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
+import { asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
 import { withoutAddedEntries } from '../objects/additions.ts';
 import { readLastAppliedConfig, withSpecFields } from '../objects/apply.ts';
@@ -50,8 +50,8 @@ export const withoutAllocatedAddresses = (object: KubeObject): KubeObject => {
 };
 
 /**
- * Returns one object as it is without these writes, or null if it does not exist and is not to be created. A Job would
- * run again, and a new claim would be empty, so neither is created.
+ * Returns one object as it is without these writes, or null if it does not exist and is not to be created. Only what
+ * the release itself deleted comes back. A Job would run again, and a new claim would be empty, so neither does.
  */
 export const restoreReplacedObject = (
   entries: readonly ReplacedObject[],
@@ -59,8 +59,8 @@ export const restoreReplacedObject = (
 ): KubeObject | null => {
   if (live === null) {
     const original = entries[0]?.before ?? null;
-    const wasChanged = entries.some(({ before, after }) => toCanonicalJson(before) !== toCanonicalJson(after));
-    if (original === null || !wasChanged || isJobOrPod(original) || isDataHoldingKind(original)) return null;
+    const wasDeleted = entries.at(-1)?.after === null;
+    if (original === null || !wasDeleted || isJobOrPod(original) || isDataHoldingKind(original)) return null;
     return withoutAllocatedAddresses(original);
   }
   let restored = live;

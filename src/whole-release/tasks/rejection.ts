@@ -108,7 +108,11 @@ const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
       context,
       ref,
       async (live) => {
-        const restored = restoreReplacedObject(entries, live);
+        // A hook that is gone was deleted by this release, under its policy or to replace it.
+        const restored = restoreReplacedObject(
+          live === null ? entries.map((entry) => ({ ...entry, after: null })) : entries,
+          live,
+        );
         if (live === null || restored === null) return restored && buildCreateObjectRequest(ref, restored);
         if (getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== context.rolloutId) return null;
         if (entries.length === 0) return reportStillChanged(ref, 'Its earlier content was not recorded');
