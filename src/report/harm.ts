@@ -68,6 +68,8 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   findDelayedErrorCountProvider(rollout.plan) !== null ||
   metric.isPartial === true ||
   hasUncountedCanaryGap(metric) ||
+  // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.
+  rollout.reason?.code === 'lock-lost' ||
   (rollout.reason?.code === 'metric-no-data' && metric.total.canary.requests === 0) ||
   // Under Flagger or Argo Rollouts, each job counts from its own start.
   (rollout.plan.engine !== undefined && rollout.unwatched.length > 0) ||
