@@ -7,6 +7,7 @@ import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { describeExternalControllerStatus } from './controllers/describe.ts';
+import { buildWarningsSection } from './details.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { buildHarmOutput, describeUserImpact, type ResultHarm } from './harm.ts';
 import {
@@ -188,8 +189,17 @@ export const buildRolloutOverviewSections = (
   }
   if (reason.code === 'handed-over') blocks.push('The report of that run shows the outcome.');
   if (rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
-  return [buildReportSection(null, blocks)];
+  return [buildReportSection(null, blocks), buildWarningsSection(listSweptRolloutWarnings(rollouts))];
 };
+
+/** These warnings name what a rollback has left in the cluster, and the run that started it cannot report them. */
+export const listSweptRolloutWarnings = (entries: readonly RolloutEntry[]): readonly string[] => [
+  ...new Set(
+    entries.flatMap(({ rollout, isTakenOver }) =>
+      isTakenOver && rollout?.phase === 'rolled-back' ? rollout.warnings : [],
+    ),
+  ),
+];
 
 const rankRolloutByUrgency = (entry: RolloutEntry): number => {
   if (entry.failed) return 0;

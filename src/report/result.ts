@@ -9,7 +9,7 @@ import { assertNever } from '../util/units.ts';
 import { buildHarmOutput, type ResultHarm } from './harm.ts';
 import { buildLoadResultOutput, type ResultLoad } from './load.ts';
 import { formatIsoTimestamp } from './numbers.ts';
-import { buildOpenRolloutsOutput, type ResultRollout } from './overview.ts';
+import { buildOpenRolloutsOutput, listSweptRolloutWarnings, type ResultRollout } from './overview.ts';
 import { getNewVersionTrafficShare, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
 import { buildCheckWorkflowsOutput, type ResultWorkflow } from './workflows.ts';
 
@@ -217,6 +217,7 @@ const listOutcomeFindings = (outcome: RunOutcome): readonly ResultFinding[] => {
 
 const listOutcomeWarnings = (outcome: RunOutcome): readonly string[] => {
   const findings = listOutcomeFindings(outcome).filter(({ severity }) => severity === 'warning');
+  if (outcome.kind === 'accepted') return listSweptRolloutWarnings(outcome.rollouts);
   if (outcome.kind !== 'finished') return findings.map(({ message }) => message);
   // A rollout saves its warnings as they are printed, including their rule ids. The `result` output lists them without
   // the ids.

@@ -40,6 +40,6 @@ export const analyseCohort = (spec: MetricSpec | undefined, metric: MetricState)
       verdict: NOT_ANALYSED_VERDICT,
       streams: canary.requests < REQUESTS_PER_BLOCK ? metric.streams : metric.streams.map(resetPendingCohortCounts),
     };
-  const explanation = `${formatFailureRates({ canary, stable })}. The canary fails for most of the cohort`;
+  const explanation = `${formatFailureRates({ canary, stable })} in the latest requests. The canary fails for most of the cohort`;
   return { ...metric, verdict: { kind: 'failed', odds: null, explanation } };
 };
