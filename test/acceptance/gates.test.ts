@@ -16,6 +16,8 @@ describe('5xx responses that `failures` does not count', () => {
     failures,
     ...overrides,
   });
+  const skipAuditOfCounts = (shop: Shop): void =>
+    shop.skipAuditCheck('counts', '`failures` leaves the 5xx responses out on purpose');
   const MISSING_SERIES = `http_errors_total{${PODS_MATCHER}}`;
   const STEPS = { weights: '50', interval: '20s' };
 
@@ -25,6 +27,7 @@ describe('5xx responses that `failures` does not count', () => {
     ['a label value that no series has', `http_requests_total{${PODS_MATCHER}, namespace="$NAMESPACE", code=~"5.."}`],
   ])('rolls back on uncounted 5xx responses when `failures` selects %s', (_, failures) =>
     inShopWithTraffic(async (shop) => {
+      skipAuditOfCounts(shop);
       const release = await shop.release({
         ...STEPS,
         image: BAD_IMAGE,
@@ -52,6 +55,7 @@ describe('5xx responses that `failures` does not count', () => {
     ],
   ])('does not roll back for 5xx responses outside `failures` when %s', (_, metrics) =>
     inShopWithTraffic(async (shop) => {
+      skipAuditOfCounts(shop);
       expectStatus(
         await shop.release({ ...STEPS, image: BAD_IMAGE, metrics: toMetricsInput(...metrics) }),
         'promoted',
@@ -64,6 +68,7 @@ describe('5xx responses that `failures` does not count', () => {
   test(
     'does not roll back for uncounted 5xx responses if stable has as many',
     inShop({ rps: 100, app: { image: BAD_IMAGE }, prometheus: { scrapeIntervalMs: 1_000 } }, async (shop) => {
+      skipAuditOfCounts(shop);
       const image = BAD_IMAGE.replace(':', ':9');
       const release = await shop.release({
         ...STEPS,

@@ -1,14 +1,14 @@
 // Tests that each check of the audit catches a defect that is planted in a copy of the action.
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { runAction } from '../../src/action/program.ts';
-import { startActionProcess } from '../../src/action/start.ts';
-import type { AuditCheck } from '../audit/index.ts';
-import type { Defect } from '../explore/defects.ts';
-import { plantDefect } from '../explore/plant.ts';
-import { ERRORS_METRIC } from '../sandbox/shop.ts';
-import { startVirtualTime } from '../sandbox/virtual/index.ts';
-import { BAD_IMAGE, openShop, type StepInputs } from './shop.ts';
+import { runAction } from '../../../src/action/program.ts';
+import { startActionProcess } from '../../../src/action/start.ts';
+import { BAD_IMAGE, openShop, type StepInputs } from '../../acceptance/shop.ts';
+import type { AuditCheck } from '../../audit/index.ts';
+import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { startVirtualTime } from '../../sandbox/virtual/index.ts';
+import type { Defect } from '../defects.ts';
+import { plantDefect } from '../plant.ts';
 
 const BAD_RELEASE = { image: BAD_IMAGE, metrics: ERRORS_METRIC, interval: '10s' } as const;
 
