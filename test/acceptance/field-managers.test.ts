@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { asAppliedBy } from '../sandbox/cluster/managed-fields.ts';
 import type { JsonObject, KubeObject } from '../sandbox/cluster/objects.ts';
+import { buildDeploymentManifest, buildRouteManifest, buildServiceManifest } from '../sandbox/manifests.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectKsvcCleanedUp, inKnativeShop, KSVC_INPUTS } from './ksvc.ts';
 import { buildCommandInputs, buildNumberedRun, LIFECYCLE_SHOP_OPTIONS, runUntilHalted } from './lifecycle.ts';
@@ -16,6 +17,7 @@ import {
 } from './rollout-control.ts';
 import { inSelectorShop, SELECTOR_INPUTS } from './selector-shop.ts';
 import { BAD_IMAGE, expectCleanedUp, GOOD_IMAGE, inShop, type Shop, type ShopOptions, STABLE_IMAGE } from './shop.ts';
+import { inTeam } from './team.ts';
 import { inWholeReleaseShop, WHOLE_RELEASE_MODES } from './whole-release-shop.ts';
 
 const USER_KINDS = ['Deployment', 'Service', 'HTTPRoute', 'HorizontalPodAutoscaler', 'ConfigMap', 'Secret'];
@@ -280,4 +282,22 @@ describe.each(WHOLE_RELEASE_MODES)('the field managers after a whole release wit
       expect(listObjectsManagedByAction(shop)).toEqual([]);
       expect(readOwners(shop)[ROUTE]).toEqual(before);
     }));
+});
+
+test('kubectl owns the new fields of every service in a group, so that its next apply can remove them', () => {
+  const services = ['web', 'api'];
+  const buildRelease = (tag: string, container = {}) =>
+    services.flatMap((name) => [
+      buildDeploymentManifest(name, tag, { container }),
+      buildServiceManifest(name),
+      buildRouteManifest(name),
+    ]);
+  const others = buildRelease('1').map((object) => asAppliedBy('kubectl', object));
+  return inTeam({ tool: 'apply', installed: [], others, inputs: { deployment: 'web, api' } }, async (team) => {
+    const release = await team.deploy(buildRelease('2', { env: [{ name: 'REGION', value: 'eu' }] }));
+
+    expectStatus(release, 'promoted', 'completed', 0);
+    const ownedFields = services.map((name) => readOwners(team)[`apps/v1 Deployment ${name}`]?.['kubectl Apply']);
+    expect(ownedFields.map((fields) => JSON.stringify(fields).includes('REGION'))).toEqual([true, true]);
+  });
 });

@@ -25,7 +25,7 @@ const KILL_POINTS = [
   ['return-all', 'patch httproutes api'],
   ['remove-canary', 'delete deployments api'],
   ['finish-application', 'patch deployments api'],
-  ['unclaim', 'delete configmaps canary-rollout-admin'],
+  ['verify-stable', 'delete configmaps canary-rollout-admin'],
 ] as const;
 
 const expectNextRelease = async (team: Team, tag: string) => {

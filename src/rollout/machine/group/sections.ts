@@ -23,11 +23,15 @@ export const SECTIONS = {
   canaryRemoval: AFTER_STEPS + 7,
   /** The lead applies the routes and deletes the copies of the config, so all canaries must be gone. */
   finish: AFTER_STEPS + 8,
-  /** The lead's last tasks may write any member's stable, so no member reads its own back before they have ended. */
-  verification: AFTER_STEPS + 9,
+  /**
+   * The lead's last tasks may write any member's stable. A member gives back its fields and reads its stable back only
+   * after they have ended.
+   */
+  end: AFTER_STEPS + 9,
 } as const;
 
-const FINISH_STAGES: readonly StageName[] = ['finish-application', 'clean-up-application', 'unclaim'];
+const FINISH_STAGES: readonly StageName[] = ['finish-application', 'clean-up-application'];
+const END_STAGES: readonly StageName[] = ['unclaim', 'verify-stable'];
 
 /** Steps are numbered by weight, because members can have different steps. An approval follows its step. */
 const getStepSection = (rollout: Rollout): number => {
@@ -48,7 +52,7 @@ const getPromotionSection = ({ stage }: Rollout): number => {
 /** Returns the section that a member is in, or in which it has halted or paused. */
 export const getSection = (rollout: Rollout): number => {
   const { stage } = rollout;
-  if (stage.name === 'verify-stable') return SECTIONS.verification;
+  if (END_STAGES.includes(stage.name)) return SECTIONS.end;
   if (FINISH_STAGES.includes(stage.name)) return SECTIONS.finish;
   switch (rollout.reopensAs ?? rollout.phase) {
     case 'preparing':

@@ -54,11 +54,8 @@ const followRollback = (member: Rollout, reason: Reason, now: Ms): Rollout => {
 const isFailure = ({ current, next }: Proposal): boolean =>
   next !== current && (next.phase === 'halted' || (isGoingBack(next) && !isGoingBack(current)));
 
-const getWantedSection = ({ current, next }: Proposal): number => {
-  // A member that was rolled back has no stable to read back, and must not hold up one that has.
-  if (next.phase === 'rolled-back' && getSection(next) === SECTIONS.finish) return SECTIONS.verification;
-  return next !== current && next.phase === 'left' ? Math.max(getSection(current), SECTIONS.pause) : getSection(next);
-};
+const getWantedSection = ({ current, next }: Proposal): number =>
+  next !== current && next.phase === 'left' ? Math.max(getSection(current), SECTIONS.pause) : getSection(next);
 
 /** All members pass the point of no return at one instant, so that a cancellation treats them alike. */
 const withSharedCommitTime = (member: Rollout, now: Ms): Rollout =>
