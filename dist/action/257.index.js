@@ -4996,8 +4996,8 @@ const toMigrationOutcome = (translation) => {
 
 // EXTERNAL MODULE: ./lib/github/reporters.js + 1 modules
 var reporters = __webpack_require__(70028);
-// EXTERNAL MODULE: ./lib/report/comment.js + 12 modules
-var comment = __webpack_require__(86853);
+// EXTERNAL MODULE: ./lib/report/comment.js + 9 modules
+var comment = __webpack_require__(69474);
 // EXTERNAL MODULE: ./lib/report/plain-text.js
 var plain_text = __webpack_require__(11984);
 // EXTERNAL MODULE: ./lib/report/result.js
