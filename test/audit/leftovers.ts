@@ -101,9 +101,11 @@ const findBaselineTime = (record: WorldRecord, run: RecordedRun): number | null 
 export const checkLeftovers = (record: WorldRecord, run: RecordedRun): readonly string[] => {
   const { warnings = [], rollouts = [] } = readClaimedResult(run) ?? {};
   const notices = [...warnings, ...rollouts.map(({ note }) => note ?? '')];
-  const isOverlapped = record.runs.some(
-    (other) => other !== run && other.startedAt < run.endedAt && other.endedAt > run.endedAt,
-  );
+  // The changes belong to another run if it is still under way, or was promoted while this one waited for its turn.
+  const isOverlapped = record.runs.some((other) => {
+    const mustEndAfter = readClaimedResult(other)?.status === 'promoted' ? run.startedAt : run.endedAt;
+    return other !== run && other.startedAt < run.endedAt && other.endedAt > mustEndAfter;
+  });
   const start = findBaselineTime(record, run);
   // Under Flagger or Argo Rollouts, the release is a change of the pod template, which the controller does not undo.
   const hasController = record.objects.some(({ object }) => object.kind === 'Canary' || object.kind === 'Rollout');
