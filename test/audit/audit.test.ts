@@ -105,7 +105,14 @@ describe('version and weight', () => {
     const routes = [route(20, { web: 80, 'web-canary': 20 }), route(90, { web: 1 })];
     const runs = [buildRun('rolled-back', { log: [{ at: 60 * SECOND, text: `Canary at ${weight}, waiting` }] })];
 
-    expect(listFailedChecks({ runs, routes })).toEqual(checks);
+    const labels = { track: 'canary' };
+    const objects = [
+      store(15, 'Deployment', 'web-canary', { spec: { template: { metadata: { labels } } } }),
+      store(15, 'Service', 'web-canary', { spec: { selector: labels } }),
+    ];
+    const deletions = objects.map((version) => ({ ...version, at: 95 * SECOND, isDeleted: true }));
+
+    expect(listFailedChecks({ runs, routes, objects: [...objects, ...deletions] })).toEqual(checks);
   });
 });
 

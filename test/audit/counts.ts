@@ -207,7 +207,7 @@ const checkObservedShare = ({ weight, observedShare, metrics }: ClaimedStep, sen
 const checkStep = (
   record: WorldRecord,
   run: RecordedRun,
-  canary: string,
+  deployment: string,
   step: ClaimedStep,
   requests: RequestsByRole,
 ): string[] => {
@@ -220,7 +220,7 @@ const checkStep = (
     ? null
     : { inStep: select(from - getEdgeMs(record), to + record.lagMs), soFar: select(0, to + record.lagMs) };
   // The requests from before the weight was in effect would make any lower share look right.
-  const period = findWeightPeriod(record, canary, step.weight, from, to + record.lagMs);
+  const period = findWeightPeriod(record, deployment, step.weight, from, to + record.lagMs);
   const [start, end] = period ?? [from + record.lagMs, to];
   const firstAt = selectBetween(requests.canary, start, end)[0]?.at ?? start;
   return [
@@ -267,8 +267,8 @@ export const checkCounts = (record: WorldRecord, run: RecordedRun): readonly str
     const requests = release.rollout.engine === undefined ? splitRequestsByRole(record, release) : null;
     if (requests === null) continue;
     faults.push(...checkHarm(record, run, release, requests));
-    const canary = getCanaryName(record, release.rollout.deployment);
-    for (const step of release.steps) faults.push(...checkStep(record, run, canary, step, requests));
+    for (const step of release.steps)
+      faults.push(...checkStep(record, run, release.rollout.deployment, step, requests));
   }
   return faults;
 };

@@ -1,13 +1,35 @@
 // Looks up in the record which share of the traffic the routes gave to a canary.
+import { getCanaryName, getPodTemplate, hasAllLabels } from './cluster-state.ts';
 import type { RouteVersion, WorldRecord } from './record.ts';
 
-const isCanaryBackend = ({ service, subset }: RouteVersion['rules'][number][number], canary: string): boolean =>
-  service.endsWith(`/${canary}`) || Object.values(subset ?? {}).some((value) => value.includes('canary'));
+interface ServiceSpec {
+  readonly selector?: Readonly<Record<string, string>>;
+}
+
+type BackendTest = (backend: RouteVersion['rules'][number][number]) => boolean;
+
+/** A backend is the canary's if its Service or its subset selects the canary's pods, and not stable's. */
+const createCanaryBackendTest = (record: WorldRecord, deployment: string): BackendTest => {
+  const objects = record.objects.map(({ object }) => object);
+  const listPodLabels = (name: string) =>
+    objects
+      .filter(({ kind, metadata }) => kind === 'Deployment' && metadata.name === name)
+      .map((object) => getPodTemplate(object)?.metadata?.labels);
+  const [canary, stable] = [listPodLabels(getCanaryName(record, deployment)), listPodLabels(deployment)];
+  const selectsCanary = (selector: Readonly<Record<string, string>> = {}): boolean =>
+    canary.some((labels) => hasAllLabels(labels, selector)) && !stable.some((labels) => hasAllLabels(labels, selector));
+  const services = new Set(
+    objects
+      .filter(({ kind, spec }) => kind === 'Service' && selectsCanary((spec as ServiceSpec | undefined)?.selector))
+      .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+  );
+  return ({ service, subset }) => services.has(service) || (subset != null && selectsCanary(subset));
+};
 
 /** Lists the canary's weight in percent in each rule that names it. */
-const listRuleWeights = ({ rules }: RouteVersion, canary: string): readonly number[] =>
+const listRuleWeights = ({ rules }: RouteVersion, isCanary: BackendTest): readonly number[] =>
   rules.flatMap((backends) => {
-    const canaryBackend = backends.find((backend) => isCanaryBackend(backend, canary));
+    const canaryBackend = backends.find(isCanary);
     const total = backends.reduce((sum, { weight }) => sum + weight, 0);
     return canaryBackend === undefined || total === 0 ? [] : [(100 * canaryBackend.weight) / total];
   });
@@ -21,19 +43,20 @@ export const listRouteVersions = ({ routes }: WorldRecord, from: number, to: num
 /** Lists the weights that the canary had between two times. Returns null if no recorded route ever split its traffic. */
 export const listCanaryWeights = (
   record: WorldRecord,
-  canary: string,
+  deployment: string,
   from: number,
   to: number,
 ): readonly number[] | null => {
+  const isCanary = createCanaryBackendTest(record, deployment);
   // A rule that has only the canary may serve a header, or be split by annotations that the record does not read.
   const isSplit = ({ rules }: RouteVersion): boolean =>
-    rules.some((backends) => backends.length > 1 && backends.some((backend) => isCanaryBackend(backend, canary)));
+    rules.some((backends) => backends.length > 1 && backends.some(isCanary));
   const routes = new Set(record.routes.filter(isSplit).map(({ route }) => route));
   if (routes.size === 0) return null;
   return listRouteVersions(record, from, to)
     .filter(({ route }) => routes.has(route))
     .flatMap((version) => {
-      const weights = listRuleWeights(version, canary);
+      const weights = listRuleWeights(version, isCanary);
       return weights.length === 0 ? [0] : weights;
     });
 };
@@ -41,13 +64,14 @@ export const listCanaryWeights = (
 /** Returns when the canary first had this weight between two times, and when it lost it again. */
 export const findWeightPeriod = (
   record: WorldRecord,
-  canary: string,
+  deployment: string,
   weight: number,
   from: number,
   to: number,
 ): readonly [from: number, to: number] | null => {
+  const isCanary = createCanaryBackendTest(record, deployment);
   const hasWeight = (version: RouteVersion): boolean =>
-    listRuleWeights(version, canary).some((actual) => Math.abs(actual - weight) < 0.5);
+    listRuleWeights(version, isCanary).some((actual) => Math.abs(actual - weight) < 0.5);
   const first = listRouteVersions(record, from, to).find(hasWeight);
   if (first === undefined) return null;
   const next = record.routes.find(

@@ -4,7 +4,6 @@ import {
   type ClusterState,
   findPodDeploymentName,
   findWorkload,
-  getCanaryName,
   getPodTemplate,
   hasWriteTo,
   listPodImages,
@@ -33,7 +32,7 @@ const isServing = ({ kind, metadata, status }: RecordedObject): boolean => {
 };
 
 const checkWeight = (record: WorldRecord, deployment: string, claimed: number, at: number, age: number): string[] => {
-  const weights = listCanaryWeights(record, getCanaryName(record, deployment), at - age, at + 2 * record.lagMs);
+  const weights = listCanaryWeights(record, deployment, at - age, at + 2 * record.lagMs);
   if (weights === null || weights.some((weight) => Math.abs(weight - claimed) < 0.5)) return [];
   if (weights.length === 0 && claimed === 0) return [];
   // Without a ready stable pod, ingress-nginx ignores the weight and answers 503.

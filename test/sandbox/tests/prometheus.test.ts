@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { withPlantedSecret } from '../../audit/planted-secret.ts';
 import type { MockPrometheus } from '../../sandbox/prometheus/index.ts';
 import { startMockPrometheus } from '../../sandbox/prometheus/index.ts';
 import { evaluatePromql } from '../../sandbox/prometheus/promql.ts';
@@ -178,7 +179,7 @@ describe("the sandbox's Prometheus HTTP API", () => {
     const response = await get('/api/v1/query?query=sum(');
 
     expect(response.status).toBe(400);
-    const error = 'invalid parameter "query": 1:5: parse error: unclosed left parenthesis';
+    const error = withPlantedSecret('invalid parameter "query": 1:5: parse error: unclosed left parenthesis');
     expect(await response.json()).toEqual({ status: 'error', errorType: 'bad_data', error });
   });
 
