@@ -325,7 +325,7 @@ export const releaseRecordSchema = z.object({
   promotedAt: instantSchema.exactOptional(),
   /** The Helm revision that the release made, and the latest one before it. */
   revisions: z.object({ own: countSchema, earlier: countSchema }).exactOptional(),
-  /** What the release replaced, with one record for each attempt. Unset for a release of version 1.0.0 or earlier. */
+  /** Each attempt of the release saves one record of the objects that it replaces. Version 1.0.0 saved none. */
   rollbackRecords: z.array(rollbackRecordRefSchema).exactOptional(),
   /** Set while a rollback of this release has updated stable, and has not completed. The next rollback completes it. */
   openRollback: z

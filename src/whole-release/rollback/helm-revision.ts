@@ -34,7 +34,7 @@ export interface HelmRollback {
   readonly objects: readonly KubeObject[];
   /** The objects of the revision that is replaced. */
   readonly installed: readonly KubeObject[];
-  /** What the release of the replaced revision changed. Empty if it has no rollback record. */
+  /** The entries of the rollback record of the installed revision. The list is empty if it has no record. */
   readonly entries: readonly ReplacedObject[];
 }
 

@@ -132,7 +132,7 @@ interface HelmRollbackOptions {
   readonly target: number;
   /** The revision whose objects are in the cluster. After a failed rollback, it is not the latest one. */
   readonly installed: number;
-  /** What the release that is taken back has replaced. */
+  /** The entries of the rollback record of the release that is being undone. */
   readonly entries: readonly ReplacedObject[];
   /** Returns true for additional objects that the rollback must not delete. */
   readonly isKept: (ref: ObjectRef) => boolean;

@@ -38,7 +38,7 @@ const toReleaseRecordEntry = ({ ref, action, when }: ApplicationChange): Release
   when,
 });
 
-/** What this attempt of the release has made. */
+/** The results of one attempt of the release, which its release record stores. */
 interface Attempt {
   readonly records: readonly RollbackRecordRef[];
   /** The Helm revision that it made. Null if its record lacks what Helm replaced. */
