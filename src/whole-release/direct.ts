@@ -8,7 +8,7 @@ import type { Ms } from '../util/units.ts';
 import { appendUnfinishedTasksToFailureReason } from './driver.ts';
 import { buildWriteReleaseRecordTask } from './tasks/release-record.ts';
 import { listTasksForReleasePhase } from './tasks/steps.ts';
-import { runTasksUntilBlocked, type TaskContext } from './tasks/task.ts';
+import { runTasksUntilBlocked, type Task, type TaskContext } from './tasks/task.ts';
 
 export interface DirectReleaseOptions {
   readonly cancelled: AbortSignal;
@@ -20,44 +20,48 @@ export interface DirectReleaseOptions {
 const POLL_INTERVAL_MS: Ms = 1_000;
 const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
 
-/**
- * Runs the tasks of one phase of a release without a canary, such as `prepare` or `promote`. Returns null if the phase
- * completed, and otherwise the reason why it stopped.
- */
+interface PhaseResult {
+  /** Why the phase stopped, or null if it completed. */
+  readonly reason: Reason | null;
+  readonly progress: ApplicationProgress;
+}
+
+/** Runs the tasks of one phase of a release without a canary, such as `prepare` or `promote`. */
 const runReleaseTasksUntilDone = async (
   context: TaskContext,
-  step: ApplicationStep,
+  tasks: readonly Task[],
   options: DirectReleaseOptions,
   giveUpAt: Ms,
-  isRolledBack = false,
-): Promise<Reason | null> => {
+): Promise<PhaseResult> => {
   const { clock } = context.application;
-  const tasks = listTasksForReleasePhase(context, step, NO_APPLICATION_PROGRESS, isRolledBack);
   let progress: ApplicationProgress = NO_APPLICATION_PROGRESS;
   let lastResponseAt = clock.now();
-  const isCancelled = (): boolean => options.cancelled.aborted && step !== 'clean-up';
+  const isCancelled = (): boolean => options.cancelled.aborted;
+  const stop = (code: Reason['code'], text: string, remainingTasks: readonly Task[] = []): PhaseResult => ({
+    reason: appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks),
+    progress,
+  });
   for (;;) {
     const lockLossMessage = await options.lockLoss();
-    if (lockLossMessage !== null) return { code: 'lock-lost', text: lockLossMessage, metric: null };
+    if (lockLossMessage !== null) return stop('lock-lost', lockLossMessage);
     const { result, remainingTasks, ...taskRun } = await runTasksUntilBlocked(
       context,
       tasks,
       progress,
       () => !isCancelled(),
     );
-    const buildStopReason = (code: Reason['code'], text: string): Reason =>
-      appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks);
     progress = taskRun.progress;
-    if (result.kind === 'failed') return appendUnfinishedTasksToFailureReason(result.reason, remainingTasks);
+    if (result.kind === 'failed')
+      return { reason: appendUnfinishedTasksToFailureReason(result.reason, remainingTasks), progress };
     if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
-    if (remainingTasks.length === 0) return null;
-    if (isCancelled()) return buildStopReason('cancelled', 'The workflow run was cancelled');
+    if (remainingTasks.length === 0) return { reason: null, progress };
+    if (isCancelled()) return stop('cancelled', 'The workflow run was cancelled', remainingTasks);
     if (result.kind === 'done') continue;
     if (result.kind === 'waiting') lastResponseAt = clock.now();
     if (clock.now() - lastResponseAt >= API_OUTAGE_TIMEOUT_MS)
-      return buildStopReason('cluster-unreachable', result.why);
+      return stop('cluster-unreachable', result.why, remainingTasks);
     if (clock.now() >= giveUpAt)
-      return buildStopReason('timeout', `\`timeout\` expired while waiting for ${result.why}`);
+      return stop('timeout', `\`timeout\` expired while waiting for ${result.why}`, remainingTasks);
     await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
   }
 };
@@ -72,12 +76,20 @@ export const applyWithoutCanary = async (
   options: DirectReleaseOptions,
 ): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
   const giveUpAt = context.application.clock.now() + options.timeoutMs;
-  const prepareFailure = await runReleaseTasksUntilDone(context, 'prepare', options, giveUpAt);
+  // The clean-up depends on which tasks have started, such as a migration or Helm.
+  let started: ApplicationProgress['started'] = {};
+  const runPhase = async (step: ApplicationStep): Promise<Reason | null> => {
+    const tasks = listTasksForReleasePhase(context, step, NO_APPLICATION_PROGRESS, false);
+    const { reason, progress } = await runReleaseTasksUntilDone(context, tasks, options, giveUpAt);
+    started = { ...started, ...progress.started };
+    return reason;
+  };
+  const prepareFailure = await runPhase('prepare');
   let reason = prepareFailure;
   if (prepareFailure === null) {
-    reason = await runReleaseTasksUntilDone(context, 'promote', options, giveUpAt);
+    reason = await runPhase('promote');
     if (reason === null) {
-      reason = await runReleaseTasksUntilDone(context, 'finish', options, giveUpAt);
+      reason = await runPhase('finish');
       // `migration-failed` would say that nothing was released, but this Job ran last.
       if (reason?.code === 'migration-failed') reason = { ...reason, code: 'release-incomplete' };
     } else if (reason.code !== 'lock-lost') {
@@ -88,12 +100,12 @@ export const applyWithoutCanary = async (
 
   // The objects of a failed first release are kept, because they may hold data that its migration wrote.
   const isRolledBack = prepareFailure !== null && context.plan.isFirst !== true;
-  const cleanUpFailure = await runReleaseTasksUntilDone(
+  // A cancellation does not stop the clean-up.
+  const { reason: cleanUpFailure } = await runReleaseTasksUntilDone(
     context,
-    'clean-up',
-    options,
+    listTasksForReleasePhase(context, 'clean-up', { ...NO_APPLICATION_PROGRESS, started }, isRolledBack),
+    { ...options, cancelled: new AbortController().signal },
     Number.POSITIVE_INFINITY,
-    isRolledBack,
   );
   if (cleanUpFailure !== null) options.warn(`Could not clean up. ${cleanUpFailure.text}`);
   return reason === null ? null : { reason, isRolledBack };
