@@ -141,6 +141,16 @@ test('a promotion takes the old permissions from a hook, and a rollback gives th
     expect(team.object('ConfigMap', 'worker')['data']).toEqual({ MODE: '1' });
   }));
 
+test('a promotion leaves no marks on hooks, so a later rejection finds them as the chart wrote them', () =>
+  inChartWithHooks(async (team) => {
+    expectStatus(await team.deploy(buildChart('2', 'secrets')), 'promoted', 'completed', 0);
+    expect(team.object('ConfigMap', 'worker').metadata.annotations).toEqual(HOOK.annotations);
+
+    await team.deploy(buildChart('3', 'pods'), PAUSED);
+    await abort(team);
+    expect(team.object('ConfigMap', 'worker').metadata.annotations).toEqual(HOOK.annotations);
+  }));
+
 test('`prune` keeps the Secret and Service of a database that it keeps', () => {
   const label = { labels: { part: 'shop' } };
   const { spec } = buildDeploymentManifest('db', '17', { container: { envFrom: [{ secretRef: { name: 'db' } }] } });

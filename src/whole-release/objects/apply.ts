@@ -12,6 +12,7 @@ import { computeJsonMergePatch, threeWayMerge, withoutServerSetFields } from './
 
 /** This annotation holds the id of the rollout that created the object before its canary. The promotion removes it. */
 export const CREATED_BY_ANNOTATION = `${ANNOTATION_PREFIX}created-by`;
+export const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
 
 export const getObjectAnnotation = (object: KubeObject | null, key: string): string | undefined =>
   object?.metadata.annotations?.[key];

@@ -8,7 +8,13 @@ import {
   withAdditions,
   withoutAddedEntries,
 } from '../objects/additions.ts';
-import { buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
+import {
+  buildMergePatchRequest,
+  CREATED_BY_ANNOTATION,
+  MIGRATION_ANNOTATION,
+  withAddedAnnotations,
+  withoutAnnotationKeys,
+} from '../objects/apply.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
@@ -64,14 +70,18 @@ export const updateHookInPlace = async (
   return mustBeReplaced ? null : result;
 };
 
-/** After the promotion, removes the entries that only the old version needed. */
-export const buildDropOldHookEntriesTask = (context: TaskContext, ref: ObjectRef): Task => ({
+/** Removes the annotations with which a rollout recognises the hooks that it has written. */
+export const withoutHookMarks = (hook: KubeObject): KubeObject =>
+  withoutAnnotationKeys(hook, [CREATED_BY_ANNOTATION, MIGRATION_ANNOTATION, ADDED_ENTRIES_ANNOTATION]);
+
+/** After the promotion, removes the entries that only the old version needed, and this rollout's marks. */
+export const buildFinishHookTask = (context: TaskContext, ref: ObjectRef): Task => ({
   key: buildTaskKey('drop-old-entries', ref),
   title: `remove the old entries of ${formatObjectName(ref)}`,
   run: () =>
     writeWithConflictRetry(
       context,
       ref,
-      (live) => live && buildMergePatchRequest(ref, live, withoutAddedEntries(live)),
+      (live) => live && buildMergePatchRequest(ref, live, withoutHookMarks(withoutAddedEntries(live))),
     ),
 });

@@ -13,6 +13,7 @@ import {
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
   getObjectAnnotation,
+  MIGRATION_ANNOTATION,
   withAddedAnnotations,
 } from '../objects/apply.ts';
 import { getWorkloadPodSpec, isJobKind, isJobOrPod, withWorkloadPodSpec } from '../objects/workloads.ts';
@@ -36,7 +37,6 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-export const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
 /**
  * This annotation marks a migration Job that was changed to read the canary's temporary copies of ConfigMaps or
  * Secrets. The Job then differs from its manifest, so `kubectl apply` could not update it.

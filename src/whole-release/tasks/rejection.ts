@@ -15,7 +15,6 @@ import {
   getObjectAnnotation,
   readCreatingRolloutId,
   readLastAppliedConfig,
-  withoutAnnotationKeys,
 } from '../objects/apply.ts';
 import { holdsDataOfOthers, withDataPreserved } from '../objects/retention.ts';
 import { getWorkloadPodTemplate, listWorkloadImages } from '../objects/workloads.ts';
@@ -26,9 +25,8 @@ import { findCreatedObjectsToKeep } from './created-objects.ts';
 import { deleteObjectIfSafe, isClaimOperatorResource } from './delete.ts';
 import { formatDeleteCommands, formatObjectNames } from './early-objects.ts';
 import { buildKeepExtensionTask } from './extensions.ts';
-import { listEarlyHooks } from './hooks.ts';
+import { listEarlyHooks, withoutHookMarks } from './hooks.ts';
 import type { LiveObject } from './keep.ts';
-import { MIGRATION_ANNOTATION } from './migrations.ts';
 import {
   buildTaskKey,
   createApiTimeoutSignal,
@@ -120,8 +118,7 @@ const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
         const next = withDataPreserved(restored, live);
         if (next !== restored || (await isClaimOperatorResource(context.application, live)))
           return reportStillChanged(ref, 'It may hold data');
-        const ownKeys = [CREATED_BY_ANNOTATION, MIGRATION_ANNOTATION, ADDED_ENTRIES_ANNOTATION];
-        return buildMergePatchRequest(ref, live, withoutAnnotationKeys(next, ownKeys));
+        return buildMergePatchRequest(ref, live, withoutHookMarks(next));
       },
       `Restored the hook ${formatObjectName(ref)}`,
     );

@@ -27,7 +27,7 @@ import { buildCreateBeforeCanaryTask, buildRemoveCreatedByAnnotationTask } from 
 import { buildKeepExtensionTask, listExtensionTasks } from './extensions.ts';
 import { buildHandOverTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
-import { buildDropOldHookEntriesTask, listEarlyHooks } from './hooks.ts';
+import { buildFinishHookTask, listEarlyHooks } from './hooks.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
 import {
   buildAwaitEarlierHooksTask,
@@ -214,18 +214,15 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   ];
 };
 
-const listKeepEarlyWritesTasks = (context: TaskContext): readonly Task[] => [
-  ...(context.plan.extensions ?? []).map((ref) => buildKeepExtensionTask(context, ref)),
-  ...listEarlyHooks(context).map(({ ref }) => buildDropOldHookEntriesTask(context, ref)),
-];
-
 const listCleanUpTasks = (
   context: TaskContext,
   { started }: ApplicationProgress,
   isRolledBack: boolean,
 ): readonly Task[] => {
-  const { copies, migrations, helm, changes } = context.plan;
-  const tasks = [...(isRolledBack ? listUndoEarlyWritesTasks(context) : listKeepEarlyWritesTasks(context))];
+  const { copies, migrations, helm, changes, extensions = [] } = context.plan;
+  const tasks = isRolledBack
+    ? [...listUndoEarlyWritesTasks(context)]
+    : extensions.map((ref) => buildKeepExtensionTask(context, ref));
   for (const { kind, copy } of copies)
     tasks.push(buildDeleteTemporaryConfigTask(context, buildConfigMapOrSecretRef(context, kind, copy)));
   for (const copy of listOwnChartConfig(context))
@@ -235,6 +232,8 @@ const listCleanUpTasks = (
   tasks.push(
     ...migrations.map((migration) => buildMigrationCleanupTask(context, migration, 'clean-up', !isRolledBack)),
   );
+  // A delete policy finds its hook by the marks, so they are removed after it.
+  if (!isRolledBack) tasks.push(...listEarlyHooks(context).map(({ ref }) => buildFinishHookTask(context, ref)));
   if (helm !== undefined && 'helm' in started) {
     const possiblyKeptChanges = changes.filter(
       ({ action, when }) => when === 'before' || action === 'create' || action === 'delete',
