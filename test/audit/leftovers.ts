@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getReleaseStart, listClaimedReleases, readClaimedResult } from './claims.ts';
 import {
+  type ClusterState,
   findLastCleanStart,
   findWorkload,
   getPodTemplate,
@@ -85,6 +86,15 @@ const isAccessOf = (object: RecordedObject, stable: RecordedObject | undefined):
 const isNamedIn = (text: string, { kind, metadata: { namespace, name } }: RecordedObject): boolean =>
   new RegExp(`\\b${kind} (${namespace}/)?${name.replaceAll('.', '\\.')}(?![\\w-])`).test(text);
 
+/** A StatefulSet's claims are named `TEMPLATE-STATEFULSET-ORDINAL`, and stay for as long as it does. */
+const findClaimOwner = (state: ClusterState, { kind, metadata }: RecordedObject): RecordedObject | undefined =>
+  [...state.values()].find((owner) => {
+    if (kind !== 'PersistentVolumeClaim' || owner.kind !== 'StatefulSet') return false;
+    const { volumeClaimTemplates = [] } = owner.spec as { volumeClaimTemplates?: readonly Partial<RecordedObject>[] };
+    const prefix = metadata.name.replace(/-\d+$/, '');
+    return volumeClaimTemplates.some((template) => prefix === `${template.metadata?.name}-${owner.metadata.name}`);
+  });
+
 /** Returns a time before the first write of the release that was not promoted, or null if there is none to judge by. */
 const findBaselineTime = (record: WorldRecord, run: RecordedRun): number | null => {
   const { status = '', rollouts = [] } = readClaimedResult(run) ?? {};
@@ -124,7 +134,8 @@ export const checkLeftovers = (record: WorldRecord, run: RecordedRun): readonly 
     if (hasWriteTo(record.foreignWrites, object, start + 1, run.endedAt)) continue;
     const change = describeChange(before.get(key), after.get(key));
     if (change === null) continue;
-    const isListed = notices.some((notice) => isNamedIn(notice, object));
+    const listedAs = (before.has(key) ? undefined : findClaimOwner(after, object)) ?? object;
+    const isListed = notices.some((notice) => isNamedIn(notice, listedAs));
     if (!isListed) faults.push(`${key} ${change}, and no warning names it`);
     else if (
       stables.some((stable) => isAccessOf(object, stable)) &&
