@@ -222,7 +222,11 @@ const checkStep = (
   // The requests from before the weight was in effect would make any lower share look right.
   const period = findWeightPeriod(record, deployment, step.weight, from, to + record.lagMs);
   const [start, end] = period ?? [from + record.lagMs, to];
-  const firstAt = selectBetween(requests.canary, start, end)[0]?.at ?? start;
+  // The share is that of the time for which the weight was confirmed, which can be a small part of a short step.
+  const confirmation = run.log.find(
+    ({ at, text }) => at >= from && at <= to && text.includes(`Canary weight is ${step.weight}%`),
+  );
+  const firstAt = Math.max(selectBetween(requests.canary, start, end)[0]?.at ?? start, confirmation?.at ?? start);
   return [
     ...step.metrics.flatMap((metric) => checkStepMetric(run, step, metric, sent)),
     ...checkObservedShare(step, select(firstAt, end)),
