@@ -198,6 +198,10 @@ const hasRouterDeletedIdleSeries = (rollout: Rollout, version: VersionRole, { sp
   return traffic.wanted.canary === 0 && (committedAt !== null || hasStageFlag(stage, 'isRecheck'));
 };
 
+const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
+  sample.kind === 'buckets' &&
+  streams.some(({ bound }) => bound !== null && !sample.buckets.some((bucket) => bucket.bound === bound));
+
 interface VersionUpdate extends MetricUpdate, ScrapedReadings {
   /** Why the version has no usable data, or null if it has. */
   readonly why: string | null;
@@ -234,7 +238,8 @@ const updateVersionCounts = (
   const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysed: [] } : pollCounts;
   const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
   const samples = [poll.getSample('canary'), poll.getSample('stable')];
-  const next = pollCounts.gap === 'open' ? counted : closeUncountedGap(counted, version, samples);
+  let next = pollCounts.gap === 'open' ? counted : closeUncountedGap(counted, version, samples);
+  if (version === metric.subject && lacksLatencyBound(metric, sample)) next = { ...next, hasOtherBuckets: true };
   return {
     why: null,
     counts: pollCounts,

@@ -422,6 +422,8 @@ export const metricStateSchema = z.object({
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
   isPartial: flagSchema,
+  /** True if the new version lacks one of the latency bounds, so that some of its slow requests are not counted. */
+  hasOtherBuckets: flagSchema,
   /**
    * For each version, the start of a period without a job whose requests have not been counted yet, or null. Unset if
    * the rollout was never reopened.

@@ -1,3 +1,4 @@
+import { OTHER_BUCKETS_NOTE } from '../analysis/comparison/verdict-text.ts';
 import type { PlannedStep } from '../model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
@@ -65,6 +66,8 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
     notes.push(inlineText`❌ ${boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`)}: failed at full load.`);
   if (rollout.plan.steps.length > rows.length) notes.push(describeRemainingSteps(rollout));
   if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable within the step.`);
+  if (rollout.metrics.some(({ hasOtherBuckets }) => hasOtherBuckets))
+    notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);
   if (notes.length > 0) blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
   return blocks.join('\n\n');
 };

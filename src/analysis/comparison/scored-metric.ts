@@ -16,7 +16,7 @@ export type EvidenceSpec = CountedSpec | LatencySpec;
 /** The spec and state of one metric, as input to the analysis. */
 export interface MetricInput {
   readonly spec: EvidenceSpec;
-  readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency'>;
+  readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency' | 'hasOtherBuckets'>;
   /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
   readonly isQuiet?: boolean;
   /** The evidence of a preset's further signals. The remaining fields are unset in a forecast or a backtest. */

@@ -75,6 +75,15 @@ const selectShownCounts = (
   };
 };
 
+/** A recheck starts either the step's counts or the evidence again, so the two can cover different parts of a step. */
+const describePartOfStep = (shown: CountsByVersion, inStep: CountsByVersion, step: number): string => {
+  const surplus = Math.round(shown.canary.requests - inStep.canary.requests);
+  if (surplus === 0) return '';
+  return surplus > 0 ? ` since step ${step + 1} began` : ' in the analysed part of the step';
+};
+
+export const OTHER_BUCKETS_NOTE = 'the new version has other histogram buckets, so its rate is a lower bound';
+
 /**
  * Formats both versions' rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375) since step 1`. For a latency, the
  * bound is added, such as `slower than 250 ms`.
@@ -88,10 +97,9 @@ const formatRateComparison = (
   const { counts, period } = selectShownCounts(stream, start, context);
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
   const boundText = stream.bound === null ? '' : ` slower than ${formatNumber(stream.bound, unit)}`;
-  // The step's own counts start again after a recheck, and leave out the scrapes before its weight was confirmed.
-  const exceedsStep = context.subject === 'canary' && counts.canary.requests > state.step.canary.requests + 0.5;
-  const stepPeriod = exceedsStep ? ` since step ${(context.step ?? 0) + 1} began` : '';
-  return `${formatFailureRates(counts)}${boundText}${period || stepPeriod}`;
+  const bucketsNote = state.hasOtherBuckets ? ` (${OTHER_BUCKETS_NOTE})` : '';
+  const stepPeriod = context.subject === 'canary' ? describePartOfStep(counts, state.step, context.step ?? 0) : '';
+  return `${formatFailureRates(counts)}${boundText}${period || stepPeriod}${bucketsNote}`;
 };
 
 /**
@@ -381,6 +389,7 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
     computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
   if (isBelowFloor)
     return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
+  if (metric.state.hasOtherBuckets) return 'No slowdown was found';
   const { counts } = selectShownCounts(mostInformativeStream, null, context);
   const shown = { subject: counts[subject], reference: counts[getOtherVersion(subject)] };
   if (shown.subject.failures === 0) {
