@@ -154,14 +154,10 @@ const checkStepMetric = (
   if (requests === null || failures === null) return [];
   const claim = `at ${step.weight}%, ${name} of`;
   const column = /latency > [\d.]+ m?s/.exec(run.summary)?.[0] ?? '';
+  const findTest = (role: Role, text: string): RequestTest | null =>
+    role === 'canary' && explanation.includes('its rate is a lower bound') ? null : findFailureTest(name, text);
   const faults = ROLES.flatMap((role) =>
-    checkFraction(
-      `${claim} ${role}`,
-      failures[role],
-      requests[role],
-      sent?.inStep[role],
-      findFailureTest(name, column),
-    ),
+    checkFraction(`${claim} ${role}`, failures[role], requests[role], sent?.inStep[role], findTest(role, column)),
   );
   const [text, ...groups] = EXPLAINED_RATES.exec(explanation) ?? [];
   // Without requests of its own, stable is shown with those from before the rollout.
@@ -172,7 +168,7 @@ const checkStepMetric = (
   for (const [index, role] of ROLES.entries()) {
     const [part, whole] = [parseCount(groups[2 * index]), parseCount(groups[2 * index + 1])];
     faults.push(
-      ...checkFraction(`${claim} ${role} in its verdict`, part, whole, sent?.soFar[role], findFailureTest(name, text)),
+      ...checkFraction(`${claim} ${role} in its verdict`, part, whole, sent?.soFar[role], findTest(role, text)),
     );
     if (groups[4] === undefined && ((hasSameBound && part !== failures[role]) || whole !== requests[role]))
       faults.push(

@@ -98,7 +98,7 @@ const findClaimOwner = (state: ClusterState, { kind, metadata }: RecordedObject)
 /** Returns a time before the first write of the release that was not promoted, or null if there is none to judge by. */
 const findBaselineTime = (record: WorldRecord, run: RecordedRun): number | null => {
   const { status = '', rollouts = [] } = readClaimedResult(run) ?? {};
-  const isSwept = rollouts.length > 0 && rollouts.every(({ phase }) => phase === 'rolled-back');
+  const isSwept = rollouts.length > 0 && rollouts.every(({ phase, harm }) => phase === 'rolled-back' && harm);
   if (!isSwept && !UNPROMOTED_STATUSES.includes(status)) return null;
   const start = findLastCleanStart(record, run);
   if (isSwept || start === run.startedAt) return start;

@@ -43,6 +43,8 @@ const checkWeight = (record: WorldRecord, deployment: string, claimed: number, a
 };
 
 const checkLoggedWeights = (record: WorldRecord, run: RecordedRun): string[] => {
+  // The recorded routes are then those of another release.
+  if (run.inputs['route'] === 'replicas') return [];
   const named = listClaimedReleases(run).map(({ rollout }) => rollout.deployment);
   const deployments = named.length > 0 ? named : (run.inputs['deployment'] ?? '').split(/[\s,]+/);
   return run.log.flatMap(({ at, text }) => {
@@ -139,8 +141,14 @@ const checkRelease = (
   }
   const faults = checkWeight(record, deployment, 0, run.endedAt, record.lagMs);
   if (stable === undefined) return status === 'promoted' ? [...faults, `${deployment} does not exist`] : faults;
+  // A release without a canary has one result, which lists the images of all the Deployments that the step names.
+  const imagesOfOthers = (run.inputs['deployment'] ?? '')
+    .split(/[\s,]+/)
+    .filter((name) => name !== deployment && rollout.routes.length === 0)
+    .flatMap((name) => listWorkloadImages(findWorkload(state, namespace, name)));
+  const ownImages = toImages.filter((image) => !imagesOfOthers.includes(image));
   if (status === 'promoted')
-    faults.push(...checkImages(state, stable, toImages), ...checkAnalysedImages(record, stable, start, run.endedAt));
+    faults.push(...checkImages(state, stable, ownImages), ...checkAnalysedImages(record, stable, start, run.endedAt));
   else if (stable.kind === 'Deployment' && !hasWriteTo(record.foreignWrites, stable, start, run.endedAt))
     faults.push(...checkImages(state, stable, fromImages));
   if (stable.kind === 'Deployment' && listClaimedReleases(run).length === 1)
