@@ -17,7 +17,7 @@ describe.concurrent.each(['apply', 'helm'] as const)('two runs for the same whol
       expectStatus(await first, 'promoted', 'completed', 0);
       expect([second.code, second.result.steps]).toEqual([0, []]);
       expect(shop.app.migrations).toEqual([GOOD_IMAGE]);
-      expectWholeReleaseCleanedUp(shop, mode === 'apply' ? ['mail', 'worker-rollback-key'] : ['mail']);
+      expectWholeReleaseCleanedUp(shop);
     }));
 
   test('two runs of one whole release take turns if they start at the same moment', () =>
@@ -29,7 +29,7 @@ describe.concurrent.each(['apply', 'helm'] as const)('two runs for the same whol
       expect(runs.map(({ code }) => code)).toEqual([0, 0]);
       expect(runs.map(({ result }) => result.steps.length).toSorted()).toEqual([0, 1]);
       expect(shop.app.migrations).toEqual([GOOD_IMAGE]);
-      expectWholeReleaseCleanedUp(shop, mode === 'apply' ? ['mail', 'worker-rollback-key'] : ['mail']);
+      expectWholeReleaseCleanedUp(shop);
     }));
 
   test('rejects a second run of a whole release while the first is paused', () =>

@@ -20,7 +20,7 @@ const buildApp = ({ mode = 'calm', key = 'first', token = 'first', suffix = '' }
 
 test.each(TEAM_TOOLS)('`%s` names the keys of a config-only release and of its rollback, but no value', (tool) =>
   inTeam({ tool, inputs, installed: buildApp({}) }, async (team) => {
-    const next = buildApp({ mode: `${VALUE}-mode`, key: VALUE, token: `${VALUE}-token` });
+    const next = buildApp({ mode: `${VALUE}-mode`, key: `${VALUE}-key`, token: `${VALUE}-token` });
     const release = await team.deploy(next, { 'commit-status': 'true' });
 
     expectStatus(release, 'promoted', 'completed', 0);
@@ -33,10 +33,9 @@ test.each(TEAM_TOOLS)('`%s` names the keys of a config-only release and of its r
     const rollback = await team.release({ ...(tool === 'helm' && team.toInputs(next)), command: 'rollback' });
 
     expectStatus(rollback, 'promoted', 'completed', 0);
-    // Only Helm keeps the earlier content of a Secret.
-    const restoredKeys = tool === 'helm' ? 'MODE, KEY, TOKEN' : 'MODE, TOKEN';
-    expect(rollback.stdout).toContain(`(restored config: ${restoredKeys})`);
-    for (const value of [VALUE, btoa(VALUE)]) expect(release.everything + rollback.everything).not.toContain(value);
+    expect(rollback.stdout).toContain('(restored config: MODE, KEY, TOKEN)');
+    for (const value of [VALUE, btoa(`${VALUE}-key`)])
+      expect(release.everything + rollback.everything).not.toContain(value);
   }),
 );
 

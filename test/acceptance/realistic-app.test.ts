@@ -133,13 +133,16 @@ test('an explicit `min-requests` applies to every step', async () => {
 
 test("saves a preset's per-route counts, so that the job that resumes the rollout rolls back on them", () =>
   runWithRealisticApp(getScenario('pods/404-for-30%'), 1, async ({ release }) => {
-    const paused = await release({ until: '10' });
+    const paused = await release({ until: '5' });
     const resumed = parseResultWithLastWeight(
       await release({ command: 'resume', image: '', weights: '', interval: '', metrics: '' }),
     );
 
     expect(parseResultWithLastWeight(paused).status).toBe('paused');
-    expect(resumed).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed', weight: 20 });
+    expect(resumed).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
+    const [, analysedRequests] = /canary \S+ \(\d+\/(\d+)\)/.exec(resumed.reason) ?? [];
+    const requestsByStep = resumed.steps.map(({ metrics }) => metrics[0]?.requests?.canary ?? 0);
+    expect(Number(analysedRequests)).toBeGreaterThan(requestsByStep.slice(1).reduce((sum, count) => sum + count, 0));
   }));
 
 describe('the harm in the report', () => {

@@ -23,6 +23,7 @@ const inRestoredSnapshot = (
   body: (shop: Shop) => Promise<void>,
 ): (() => Promise<void>) =>
   inShop({ objects: [] }, async (shop) => {
+    shop.skipAuditCheck('counts', 'the snapshot has counts of requests that were sent when it was captured');
     await restoreReleasedSnapshot(shop, readReleasedSnapshot(version, name));
     const { rules, endpoints } = shop.cluster.dataPlane;
     const isServed = (service: string): boolean => (endpoints.get(`shop/${service}`)?.length ?? 0) > 0;

@@ -99,8 +99,6 @@ export const expectWholeReleaseCleanedUp = (shop: Shop, secrets: readonly string
     .filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text) && !KEPT_ANNOTATIONS.some((key) => text.startsWith(key)));
   expect(leftovers).toEqual([]);
   const names = shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name);
-  const appSecrets = names.filter(
-    (name) => !name.startsWith(HELM_SECRET_PREFIX) && !name.startsWith('checkout-rollback-'),
-  );
+  const appSecrets = names.filter((name) => !name.startsWith(HELM_SECRET_PREFIX) && !/^\w+-rollback-/.test(name));
   expect(appSecrets.toSorted()).toEqual(secrets);
 };
