@@ -2,51 +2,42 @@
 import { getCanaryName, getPodTemplate, hasAllLabels } from './cluster-state.ts';
 import type { RouteVersion, WorldRecord } from './record.ts';
 
-type Selector = Readonly<Record<string, string>>;
-
 interface ServiceSpec {
-  readonly selector?: Selector;
+  readonly selector?: Readonly<Record<string, string>>;
 }
 
 type BackendTest = (backend: RouteVersion['rules'][number][number]) => boolean;
 
-interface BackendTests {
-  readonly isCanary: BackendTest;
-  /** True for a Service or subset that selects the pods of another Deployment, such as a second version. */
-  readonly isOther: BackendTest;
-}
-
 /** A backend is the canary's if its Service or its subset selects the canary's pods, and not stable's. */
-const createBackendTests = (record: WorldRecord, deployment: string): BackendTests => {
+const createCanaryBackendTest = (record: WorldRecord, deployment: string): BackendTest => {
   const objects = record.objects.map(({ object }) => object);
   const listPodLabels = (name: string) =>
     objects
       .filter(({ kind, metadata }) => kind === 'Deployment' && metadata.name === name)
       .map((object) => getPodTemplate(object)?.metadata?.labels);
   const [canary, stable] = [listPodLabels(getCanaryName(record, deployment)), listPodLabels(deployment)];
-  const selects = (pods: typeof canary, selector: Selector): boolean =>
-    pods.some((labels) => hasAllLabels(labels, selector));
-  const createTest = (isMatch: (selector: Selector) => boolean): BackendTest => {
-    const services = new Set(
-      objects
-        .filter(({ kind, spec }) => kind === 'Service' && isMatch((spec as ServiceSpec | undefined)?.selector ?? {}))
-        .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
-    );
-    return ({ service, subset }) => services.has(service) || (subset != null && isMatch(subset));
-  };
-  return {
-    isCanary: createTest((selector) => selects(canary, selector) && !selects(stable, selector)),
-    isOther: createTest((selector) => !selects(canary, selector) && !selects(stable, selector)),
-  };
+  const selectsCanary = (selector: Readonly<Record<string, string>> = {}): boolean =>
+    canary.some((labels) => hasAllLabels(labels, selector)) && !stable.some((labels) => hasAllLabels(labels, selector));
+  const services = new Set(
+    objects
+      .filter(({ kind, spec }) => kind === 'Service' && selectsCanary((spec as ServiceSpec | undefined)?.selector))
+      .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+  );
+  return ({ service, subset }) => services.has(service) || (subset != null && selectsCanary(subset));
 };
 
-/** Lists the canary's weight in each rule that names it, in percent of the traffic that stable had. */
-const listRuleWeights = ({ rules }: RouteVersion, { isCanary, isOther }: BackendTests): readonly number[] =>
+/**
+ * Lists the canary's weight in percent in each rule that names it. A weight is a share of stable's traffic, so in a rule
+ * with further backends, there is one entry for each backend that could be stable's.
+ */
+const listRuleWeights = ({ rules }: RouteVersion, isCanary: BackendTest): readonly number[] =>
   rules.flatMap((backends) => {
-    const canaryBackend = backends.find(isCanary);
-    const ownBackends = backends.filter((backend) => backend === canaryBackend || !isOther(backend));
-    const total = ownBackends.reduce((sum, { weight }) => sum + weight, 0);
-    return canaryBackend === undefined || total === 0 ? [] : [(100 * canaryBackend.weight) / total];
+    const canary = backends.find(isCanary);
+    if (canary === undefined) return [];
+    const otherWeights = backends.filter((backend) => backend !== canary).map(({ weight }) => weight);
+    return (otherWeights.length === 0 ? [0] : otherWeights)
+      .filter((weight) => canary.weight + weight > 0)
+      .map((weight) => (100 * canary.weight) / (canary.weight + weight));
   });
 
 /** Lists the versions of all routes that were in effect between two times. */
@@ -62,16 +53,16 @@ export const listCanaryWeights = (
   from: number,
   to: number,
 ): readonly number[] | null => {
-  const tests = createBackendTests(record, deployment);
+  const isCanary = createCanaryBackendTest(record, deployment);
   // A rule that has only the canary may serve a header, or be split by annotations that the record does not read.
   const isSplit = ({ rules }: RouteVersion): boolean =>
-    rules.some((backends) => backends.length > 1 && backends.some(tests.isCanary));
+    rules.some((backends) => backends.length > 1 && backends.some(isCanary));
   const routes = new Set(record.routes.filter(isSplit).map(({ route }) => route));
   if (routes.size === 0) return null;
   return listRouteVersions(record, from, to)
     .filter(({ route }) => routes.has(route))
     .flatMap((version) => {
-      const weights = listRuleWeights(version, tests);
+      const weights = listRuleWeights(version, isCanary);
       return weights.length === 0 ? [0] : weights;
     });
 };
@@ -84,9 +75,9 @@ export const findWeightPeriod = (
   from: number,
   to: number,
 ): readonly [from: number, to: number] | null => {
-  const tests = createBackendTests(record, deployment);
+  const isCanary = createCanaryBackendTest(record, deployment);
   const hasWeight = (version: RouteVersion): boolean =>
-    listRuleWeights(version, tests).some((actual) => Math.abs(actual - weight) < 0.5);
+    listRuleWeights(version, isCanary).some((actual) => Math.abs(actual - weight) < 0.5);
   const first = listRouteVersions(record, from, to).find(hasWeight);
   if (first === undefined) return null;
   const next = record.routes.find(

@@ -217,7 +217,7 @@ const checkRequestedImage = (run: RecordedRun): string[] => {
   if (!['', 'run'].includes(command) || !/^[\w.-]+\/[\w./-]+:[\w.-]+$/.test(image)) return [];
   return hasAllImages(
     promoted.map((name) => name.replace(/@.*/, '')),
-    [image],
+    [image.replace(/^[^:]+/, (name) => name.toLowerCase())],
   )
     ? []
     : [`the step asked for ${image}, and promoted ${promoted.join(', ')}`];

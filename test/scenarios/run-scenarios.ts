@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
 import { inShop, type ReleaseRun, type Shop, type StepInputs } from '../acceptance/shop.ts';
+import { AUDIT_CHECKS } from '../audit/index.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
 import { virtualAction } from '../virtual-world.ts';
@@ -60,6 +61,10 @@ const registerScenarioTest = (file: string): void => {
   test(
     `${scenario.name}: ${scenario.scenario}`,
     inShop({ objects: [], prometheus: buildPrometheusOptions(scenario) }, async (shop) => {
+      for (const check of AUDIT_CHECKS) {
+        const reason = scenario.skipAudit[check];
+        if (reason !== undefined) shop.skipAuditCheck(check, reason);
+      }
       const namespacedObjects = scenario.objects.map(withDefaultNamespace);
       shop.cluster.apply(namespacedObjects.map(withoutPause));
       for (const kind of scenario.lacks) shop.cluster.unserved.add(kind);

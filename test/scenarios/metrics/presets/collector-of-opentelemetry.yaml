@@ -10,6 +10,7 @@ relabel:
   - { source_labels: [pod], target_label: k8s_pod_name }
   - { source_labels: [namespace], target_label: k8s_namespace_name }
   - { regex: code|status|pod|namespace, action: labeldrop }
+skipAudit: { counts: relabelling renames seconds to milliseconds without converting them }
 users: httproute/web
 ends: rolled-back metric-failed
 rules: [preset-auto-selected]

@@ -12,7 +12,8 @@ relabel:
   - { source_labels: [__name__, code], regex: "http_request_duration_seconds_count;5..", target_label: __name__, replacement: "llm_request_errors_total" }
   - { source_labels: [__name__], regex: "http_request_duration_seconds.*", action: drop }
   - { source_labels: [__name__], regex: "llm_request_errors_total", target_label: reason, replacement: "upstream_5xx" }
-  - { target_label: model, replacement: "small" }
+  # Series that differ only in their status would collide, so each status becomes a model.
+  - { source_labels: [code], target_label: model, replacement: "model-$1" }
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
