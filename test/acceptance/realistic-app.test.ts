@@ -141,8 +141,9 @@ test("saves a preset's per-route counts, so that the job that resumes the rollou
     expect(parseResultWithLastWeight(paused).status).toBe('paused');
     expect(resumed).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
     const [, analysedRequests] = /canary \S+ \(\d+\/(\d+)\)/.exec(resumed.reason) ?? [];
-    const requestsByStep = resumed.steps.map(({ metrics }) => metrics[0]?.requests?.canary ?? 0);
-    expect(Number(analysedRequests)).toBeGreaterThan(requestsByStep.slice(1).reduce((sum, count) => sum + count, 0));
+    let requestsSinceResume = 0;
+    for (const { metrics } of resumed.steps.slice(1)) requestsSinceResume += metrics[0].requests.canary;
+    expect(Number(analysedRequests)).toBeGreaterThan(requestsSinceResume);
   }));
 
 describe('the harm in the report', () => {
