@@ -20,8 +20,22 @@ const SECRET_SOURCES: Record<string, (secrets: SecretMasker, value: string) => v
   'a variable': (secrets, VALUE) => addHelmCommand(secrets, 'upgrade shop . --description "$VALUE"', { VALUE }),
   '--set': (secrets, value) => addHelmCommand(secrets, `upgrade shop . --set 'a.b=${value}'`),
   'a values file': (secrets, value) => secrets.addValues({ list: [{ anything: value }] }),
+  'a file in a Secret': (secrets, value) => secrets.addObjects([buildSecret({ env: `A=1\nDB_PASS=${value}\n` })]),
   'a Secret': (secrets, value) => secrets.addObjects([buildSecret({ anything: value })]),
 };
+
+test.each([
+  ['DB_USER=shop\nDB_PASSWORD=plum-otter-lantern\n', 'plum-otter-lantern'],
+  ['spring:\n  datasource:\n    username: shop\n    password: "Gr@pe!Fjord#Wombat"\n', 'Gr@pe!Fjord#Wombat'],
+  ['{"user":"shop","apiKey":"plum otter lantern"}', 'plum otter lantern'],
+  ['Server=db;User Id=shop;Password=plum-otter;Timeout=5', 'plum-otter'],
+  ['db.user = shop\r\ndb.password = plum;otter lantern\r\n', 'plum;otter lantern'],
+])('masks the password in a Secret that holds the file %j, but not the user', (file, password) => {
+  const secrets = createSecretMasker();
+  secrets.addObjects([buildSecret({ config: file })]);
+
+  expect(secrets.hide(`flyway -u shop -p ${password} failed`)).toBe('flyway -u shop -p *** failed');
+});
 
 describe('a password-like value', () => {
   const anyPassword = fc.stringMatching(/^[a-z]{3,8}\d{1,3}[A-Za-z]{2,8}[!#%*+./@^_~-]{0,2}[A-Za-z0-9]{0,12}$/);
