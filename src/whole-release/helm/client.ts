@@ -32,7 +32,7 @@ export interface HelmClient {
  * These `helm upgrade` flags are also passed to `helm rollback`, which could otherwise fail where the upgrade
  * succeeded.
  */
-const ROLLBACK_FLAGS = ['--force', '--force-replace', '--force-conflicts', '--history-max', '--timeout'];
+const ROLLBACK_FLAGS = ['--force', '--force-replace', '--force-conflicts', '--timeout'];
 
 export const createHelmClient = (context: HelmContext): HelmClient => {
   const { tools, command, secrets } = context;
@@ -97,7 +97,7 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
   };
 
   const runHelmRollback: HelmClient['rollback'] = async (number, runsHooks) => {
-    // Without `--history-max`, Helm would truncate a longer history to ten revisions.
+    // Helm truncates the history before it rolls back, so with a limit, a failed attempt could delete its own target.
     const flags = ['--history-max=0', ...formatHelmFlags(selectHelmFlags(command.flags, ROLLBACK_FLAGS))];
     if (!runsHooks) flags.push('--no-hooks');
     const result = await runHelm(context, tools, ['rollback', release, String(number), ...flags]);

@@ -11,6 +11,8 @@ export interface AppLayout {
   readonly hasRoutesInFiles: boolean;
   /** If true, the ServiceAccount, its Role and the worker's ConfigMap are Helm hooks, beside a migration Job. */
   readonly hasHooks: boolean;
+  /** Further flags in the `helm` input. */
+  readonly helmFlags?: readonly string[];
 }
 
 /** The content of the files at one commit. An object whose field is null, false or 0 is not in the files. */

@@ -70,9 +70,11 @@ const runCommand = (playback: Playback, command: 'sweep' | 'abort'): Promise<Act
 const needsForce = ({ history, mayConflict }: Playback): boolean =>
   mayConflict && (history.tool === 'helm-4' || history.tool === 'server-side');
 
-const buildHelmInput = (playback: Playback, ...args: readonly string[]): ActionInputs => ({
-  helm: ['upgrade shop', ...args, needsForce(playback) ? '--force-conflicts' : ''].join(' ').trim(),
-});
+const buildHelmInput = (playback: Playback, ...args: readonly string[]): ActionInputs => {
+  const words = ['upgrade shop', ...args, ...(playback.history.layout.helmFlags ?? [])];
+  if (needsForce(playback)) words.push('--force-conflicts');
+  return { helm: words.join(' ') };
+};
 
 const checkStatus = ({ problems }: Playback, run: ActionRun, ...statuses: readonly string[]): void => {
   const { status = '', 'reason-code': code, reason } = run.outputs;

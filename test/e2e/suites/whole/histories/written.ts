@@ -66,6 +66,13 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     steps: [release(1, { search: 'finder' }), ROLLBACK],
   },
   {
+    name: 'short-helm-history',
+    tools: HELM,
+    layout: { helmFlags: ['--history-max=2'] },
+    installed: { flags: { BETA: 'f0' } },
+    steps: [release(1, { flags: { BETA: 'f1' } }), release(2, {}), ROLLBACK],
+  },
+  {
     name: 'killed-rollback',
     tools: HELM,
     steps: [
