@@ -155,7 +155,8 @@ const listHelmPermissions = (
 const buildPlannedObjectPermission = ({ ref, live, request }: PlannedObject): Permission => {
   if (request === null) return buildObjectPermission(ref, ['get']);
   // A new object also needs `patch`, to remove the action's annotation from it later.
-  if (live === null) return buildObjectPermission(ref, ['get', 'create', 'patch']);
+  // Only a rollback deletes it, so a release goes on without that verb.
+  if (live === null) return { ...buildObjectPermission(ref, ['get', 'create', 'patch']), optional: ['delete'] };
   // ConfigMaps and Secrets also need `create` and `delete`, because the canary's pods read a temporary copy with the
   // new content.
   const isConfig = ref.plural === CONFIG_MAP.plural || ref.plural === SECRET.plural;
