@@ -23,11 +23,17 @@ const buildRules = (...resources: string[]) =>
   resources.map((name) => ({ apiGroups: [''], resources: [name], verbs: ['get'] }));
 const buildRole = (name: string, resources: string[], metadata = {}) =>
   buildManifest(RBAC, 'Role', name, { rules: buildRules(...resources) }, metadata);
-const buildBinding = (name: string) =>
-  buildManifest(RBAC, 'RoleBinding', name, {
-    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
-    subjects: [{ kind: 'ServiceAccount', name: 'default', namespace: 'shop' }],
-  });
+const buildBinding = (name: string, metadata = {}) =>
+  buildManifest(
+    RBAC,
+    'RoleBinding',
+    name,
+    {
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
+      subjects: [{ kind: 'ServiceAccount', name: 'default', namespace: 'shop' }],
+    },
+    metadata,
+  );
 const buildPolicy = (name: string, ingress: object[]) =>
   buildManifest(NETWORKING, 'NetworkPolicy', name, { spec: { podSelector: {}, policyTypes: ['Ingress'], ingress } });
 const readRules = (team: Team, name: string) => team.cluster.get(RBAC, 'Role', 'shop', name)?.['rules'];
@@ -140,6 +146,27 @@ test('a promotion takes the old permissions from a hook, and a rollback gives th
     expect(readRules(team, 'web')).toEqual(buildRules('configmaps'));
     expect(team.object('ConfigMap', 'worker')['data']).toEqual({ MODE: '1' });
   }));
+
+test('a Helm rollback deletes the access that new hooks gave, and restores a hook Secret that stable does not read', () => {
+  const buildKeys = (value: string) => buildManifest('v1', 'Secret', 'keys', { data: { KEY: btoa(value) } }, HOOK);
+  const installed = [buildKeys('first'), ...buildRoutedService('web', '1')];
+  return inTeam({ tool: 'helm', inputs: WEB, installed }, async (team) => {
+    const newHooks = [buildRole('wide', ['secrets'], HOOK), buildBinding('wide', HOOK)];
+    const newSecret = buildManifest('v1', 'Secret', 'extra', { data: { KEY: btoa('third') } }, HOOK);
+    await team.deploy([buildKeys('second'), ...newHooks, newSecret, ...buildRoutedService('web', '2')]);
+
+    const rollback = await team.release({ command: 'rollback', helm: 'upgrade shop' });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(team.cluster.get('v1', 'Secret', 'shop', 'keys')?.['data']).toEqual({ KEY: btoa('first') });
+    expect([...listObjectNames(team, RBAC, 'Role'), ...listObjectNames(team, RBAC, 'RoleBinding')]).toEqual([]);
+    expect(rollback.result.warnings.join()).toContain('Secret extra');
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+    expect(team.cluster.get('v1', 'Secret', 'shop', 'keys')?.['data']).toEqual({ KEY: btoa('second') });
+    expect(listObjectNames(team, RBAC, 'RoleBinding')).toEqual(['wide']);
+  });
+});
 
 test('a promotion leaves no marks on hooks, so a later rejection finds them as the chart wrote them', () =>
   inChartWithHooks(async (team) => {

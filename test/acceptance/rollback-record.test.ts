@@ -192,6 +192,18 @@ test.each([
     }),
 );
 
+test('a Helm rollback whose record was deleted returns to the revision, and warns', () =>
+  inTeam({ tool: 'helm', inputs: { ...WEB, ...FAST }, installed: buildApp('1') }, async (team) => {
+    await team.deploy(buildApp('2'));
+    for (const { metadata } of listRecords(team)) team.cluster.delete('v1', 'ConfigMap', 'shop', metadata.name);
+
+    const rollback = await rollBack(team);
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expectFinding(rollback, 'rollback-incomplete', 'warning', 'revision 1');
+    expect(team.readTags('web', 'worker')).toEqual(['1', '1']);
+  }));
+
 test('a release that is rejected leaves the record of the last one', () =>
   inTeam({ tool: 'apply', inputs: WEB, installed: buildApp('1') }, async (team) => {
     await team.deploy(buildApp('2'));

@@ -150,15 +150,15 @@ export const readDesiredHelmRelease = async (
 /** Lists the objects of the deployed revision that Helm will delete. A rollback keeps data, and what is in use. */
 export const planHelmDeletions = async (
   planning: PlanningContext,
-  { installed = [], objects, migrations, helm }: DesiredRelease,
+  { installed = [], newHooks = [], objects, migrations, helm }: DesiredRelease,
   locate: ObjectLocator,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { application, namespace, signal } = planning;
   const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
-  const refs = installed
+  const refs = [...newHooks, ...installed]
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
-  if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, objects);
+  if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects);
   const deleted = await mapInBatches(refs, async (ref) => {
     const live = await application.cluster.read(ref, signal);
     return live.kind === 'missing' || (live.kind === 'ok' && hasKeepResourcePolicy(live.value)) ? [] : [ref];

@@ -113,6 +113,7 @@ export const compareReleaseObjectsWithCluster = async (
     ...releaseObjects,
     ...(desiredRelease.installed ?? []),
     ...(desiredRelease.configHooks ?? []),
+    ...(desiredRelease.newHooks ?? []),
   ]);
   if (!locate.ok) return locate;
   const unknownKindFindings = releaseObjects

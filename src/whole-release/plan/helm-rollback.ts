@@ -11,7 +11,7 @@ import type { HelmClient } from '../helm/client.ts';
 import { findEarlierLiveRevision, type HelmRevision, haveSameOrigin } from '../helm/history.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { parseReleaseRecord, readReleaseRecord } from '../objects/record.ts';
-import { isStatelessKind, mayOwnVolumeClaims, withDataPreserved } from '../objects/retention.ts';
+import { mayOwnVolumeClaims, withDataPreserved } from '../objects/retention.ts';
 import { listWorkloadImages } from '../objects/workloads.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
 import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, type SourceMigration } from '../source.ts';
@@ -27,7 +27,7 @@ import { buildDataPreservedFinding, buildRollbackIncompleteFinding, readRecorded
 
 export interface HelmRollbackSource
   extends ReleaseSource,
-    Pick<DesiredRelease, 'rendered' | 'warnings' | 'configHooks'> {
+    Pick<DesiredRelease, 'rendered' | 'warnings' | 'configHooks' | 'newHooks'> {
   readonly rollback: {
     /** The revision whose objects are in the cluster, at least in part. */
     readonly current: number;
@@ -138,13 +138,19 @@ const findRecordOfRevision = (
   return isWhole && haveSameOrigin(history, own, current) && haveSameOrigin(history, earlier, target) ? record : null;
 };
 
-/** `helm rollback` runs no upgrade hooks, so it would leave a Role or ConfigMap that is a hook as the release made it. */
-const listHooksToRestore = (target: InstalledRevision, current: InstalledRevision): readonly SourceMigration[] => {
+/** `helm rollback` runs no upgrade hooks, so it would leave a Role or Secret that is a hook as the release made it. */
+const listChangedHooks = (target: InstalledRevision, current: InstalledRevision): readonly KubeObject[] => {
   const currentTexts = new Set(current.lastingHooks.map(toCanonicalJson));
-  return target.lastingHooks
-    .filter((hook) => isStatelessKind(hook) && !currentTexts.has(toCanonicalJson(hook)))
-    .map((object) => ({ object, origin: 'hook', when: 'before', replaces: true, deleteOn: [] }));
+  return target.lastingHooks.filter((hook) => !currentTexts.has(toCanonicalJson(hook)));
 };
+
+const toHookMigration = (object: KubeObject): SourceMigration => ({
+  object,
+  origin: 'hook',
+  when: 'before',
+  replaces: true,
+  deleteOn: [],
+});
 
 export const loadHelmRollback = async (
   planning: PlanningContext,
@@ -179,12 +185,14 @@ export const loadHelmRollback = async (
 
   const isInTarget = (hook: KubeObject): boolean =>
     [...target.value.lastingHooks, ...target.value.objects].some((other) => isSameKubeObject(namespace, hook, other));
-  const newHooks = current.value.lastingHooks.filter((hook) => !isInTarget(hook));
-  const hookNames = newHooks.map(({ kind, metadata }) => `${kind} ${metadata.name}`).join(', ');
+  const changedHooks = listChangedHooks(target.value, current.value);
   const warnings: Finding[] = [];
-  if (newHooks.length > 0)
+  if (record !== null && entries.value === null)
     warnings.push(
-      buildRollbackIncompleteFinding(`delete the new hooks ${hookNames}`, 'Delete those that are no longer needed'),
+      buildRollbackIncompleteFinding(
+        `restore what ran apart from revision ${revision}, because its record was deleted or changed`,
+        'Repeat any hand edit or `image` release from before the last release',
+      ),
     );
   const dataRefs = objects.value.flatMap((object, index) => {
     const original = target.value.objects[index] ?? object;
@@ -192,10 +200,13 @@ export const loadHelmRollback = async (
       mayOwnVolumeClaims(object) && toCanonicalJson(withDataPreserved(original, object)) !== toCanonicalJson(original);
     return isPreserved ? [{ kind: object.kind, name: object.metadata.name }] : [];
   });
+  for (const { kind, metadata } of changedHooks.filter(mayOwnVolumeClaims))
+    dataRefs.push({ kind, name: metadata.name });
   if (dataRefs.length > 0) warnings.push(buildDataPreservedFinding(dataRefs));
   return ok({
     objects: objects.value,
-    migrations: listHooksToRestore(target.value, current.value),
+    migrations: changedHooks.filter((hook) => !mayOwnVolumeClaims(hook)).map(toHookMigration),
+    newHooks: current.value.lastingHooks.filter((hook) => !isInTarget(hook)),
     digest: computeReleaseDigest(rolloutId),
     rendered: target.value.release,
     configHooks: target.value.configHooks,

@@ -37,6 +37,8 @@ export interface DesiredRelease
   readonly rendered?: HelmRelease;
   /** The ConfigMaps and Secrets that are Helm hooks, and that the app may read. */
   readonly configHooks?: readonly KubeObject[];
+  /** In a Helm rollback, the hooks that only the undone revision has. Helm would leave them. */
+  readonly newHooks?: readonly KubeObject[];
   readonly wasServerSide?: boolean;
   /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver?: (live: KubeObject) => boolean;

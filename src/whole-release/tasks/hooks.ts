@@ -11,13 +11,16 @@ import {
 import {
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
   MIGRATION_ANNOTATION,
   withAddedAnnotations,
   withoutAnnotationKeys,
 } from '../objects/apply.ts';
+import { holdsDataOfOthers, isStatelessKind } from '../objects/retention.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
+import { deleteObjectIfSafe } from './delete.ts';
 import {
   buildTaskKey,
   createApiTimeoutSignal,
@@ -84,4 +87,14 @@ export const buildFinishHookTask = (context: TaskContext, ref: ObjectRef): Task 
       ref,
       (live) => live && buildMergePatchRequest(ref, live, withoutHookMarks(withoutAddedEntries(live))),
     ),
+});
+
+/** `helm rollback` has deleted the undone revision's other objects, but it never deletes an upgrade hook. */
+export const buildDeleteNewHookTask = (context: TaskContext, ref: ObjectRef): Task => ({
+  key: buildTaskKey('delete-hook', ref),
+  run: () => {
+    const shouldDelete = (live: KubeObject): boolean =>
+      getObjectAnnotation(live, 'helm.sh/hook') !== undefined && isStatelessKind(live) && !holdsDataOfOthers(live);
+    return deleteObjectIfSafe(context, { ref, shouldDelete, verb: 'Deleted the hook' });
+  },
 });

@@ -27,7 +27,7 @@ import { buildCreateBeforeCanaryTask, buildRemoveCreatedByAnnotationTask } from 
 import { buildKeepExtensionTask, listExtensionTasks } from './extensions.ts';
 import { buildHandOverTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
-import { buildFinishHookTask, listEarlyHooks } from './hooks.ts';
+import { buildDeleteNewHookTask, buildFinishHookTask, listEarlyHooks } from './hooks.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
 import {
   buildAwaitEarlierHooksTask,
@@ -176,7 +176,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   const recordTask = buildWriteReleaseRecordTask(context, false);
   if (failure !== undefined) return [recordTask];
 
-  const { via, unrestored } = context.plan;
+  const { via, unrestored, helm } = context.plan;
   const isAppliedByAction = ({ action }: ApplicationChange): boolean => via !== 'helm' || action === 'restart';
   // The promotion wrote only stable's pod template, so the rest of its manifest is applied here.
   const stableChanges =
@@ -194,6 +194,9 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
           ...listChangesInPhases(context, 'after'),
           ...listChangesInPhases(context, 'last'),
         ];
+  const possibleNewHooks = context.plan.changes.filter(
+    ({ action }) => action === 'delete' && helm?.rollbackTo !== undefined,
+  );
   const failureTasks: Task[] = [];
   if (unrestored !== undefined)
     failureTasks.push({ key: 'unrestored', run: async () => createTaskFailure('release-incomplete', unrestored) });
@@ -208,6 +211,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
     ...listChangesInPhases(context, 'last')
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
+    ...possibleNewHooks.map(({ ref }) => buildDeleteNewHookTask(context, ref)),
     ...listMigrationPhaseTasks(context, 'after'),
     ...failureTasks,
     buildWriteReleaseRecordTask(context, true),
