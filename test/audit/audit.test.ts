@@ -147,7 +147,7 @@ describe('counts', () => {
   test.each([
     [20, []],
     [15, ['counts']],
-  ])('clients saw a share of 20%%, and the report gives %s%%', (share, checks) => {
+  ])('clients saw a share of 20 percent, and the report gives %s', (share, checks) => {
     expect(auditStep(share)).toEqual(checks);
   });
 

@@ -21,7 +21,6 @@ export interface ClaimedRollout {
   readonly deployment: string;
   /** Set if Flagger or Argo Rollouts ran the release. */
   readonly engine?: string;
-  readonly routes: readonly string[];
   readonly fromImages: readonly string[];
   readonly toImages: readonly string[];
   readonly startedAt: string | null;

@@ -144,7 +144,7 @@ const checkRelease = (
   // A release without a canary has one result, which lists the images of all the Deployments that the step names.
   const imagesOfOthers = (run.inputs['deployment'] ?? '')
     .split(/[\s,]+/)
-    .filter((name) => name !== deployment && rollout.routes.length === 0)
+    .filter((name) => name !== deployment && release.steps.length === 0)
     .flatMap((name) => listWorkloadImages(findWorkload(state, namespace, name)));
   const ownImages = toImages.filter((image) => !imagesOfOthers.includes(image));
   if (status === 'promoted')
