@@ -4,7 +4,12 @@ import { mapTextFields } from '../../model/text-fields.ts';
 import { asRecord, isRecord } from '../../util/shape.ts';
 import { findCredentialsInText, findRandomLookingStrings, isCredentialName } from '../text/credentials.ts';
 import { createKnownValues, isOrdinaryWord, listMixedRuns } from './known-values.ts';
-import { hideCredentialsInMessage, hideLikelySecretsInLogLine, hideLikelySecretsInToolError } from './patterns.ts';
+import {
+  findCredentialsInFile,
+  hideCredentialsInMessage,
+  hideLikelySecretsInLogLine,
+  hideLikelySecretsInToolError,
+} from './patterns.ts';
 
 interface HelmArguments {
   readonly release: string;
@@ -39,15 +44,6 @@ const IMAGE_KEY = /(?:image|tag|repository|registry|digest|version)$/i;
  */
 const REFERENCE_KEY = /(?:name|ref|path|topologykey)$|^existing|^key$/i;
 const BOOLEAN_OR_NULL = /^(?:true|false|null|none)$/i;
-
-/**
- * These find the settings in a file, such as `.env`, YAML or JSON, or in a connection string. An unquoted value may end
- * with its word or with its line.
- */
-const FILE_SETTING_PATTERNS = [
-  /([\w-]{1,100})["']?[ \t]{0,20}[:=][ \t]{0,20}(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"';&]+))/g,
-  /([\w-]{1,100})[ \t]{0,20}[:=][ \t]{0,20}([^\s"'][^\r\n]*)/g,
-];
 
 const isCredentialKey = (key: string): boolean =>
   (isCredentialName(key) || /(?:^|[^a-z])(?:pw|pass|pin)$/i.test(key)) && !REFERENCE_KEY.test(key);
@@ -131,12 +127,6 @@ export const createSecretMasker = (): SecretMasker => {
     for (const member of Object.values(spec)) addImagesAndVariables(member);
   };
 
-  const addCredentialsInFile = (text: string): void => {
-    for (const pattern of FILE_SETTING_PATTERNS)
-      for (const [, key = '', ...forms] of text.matchAll(pattern))
-        if (isCredentialKey(key)) addCredentials([forms.join('')]);
-  };
-
   const addSecretData = ({ data, stringData }: KubeObject): void => {
     const entries = Object.entries(asRecord(stringData));
     for (const [key, value] of Object.entries(asRecord(data)))
@@ -144,7 +134,7 @@ export const createSecretMasker = (): SecretMasker => {
     for (const [key, value] of entries) {
       addSetting(key, String(value), isSecretData);
       secrets.add(Buffer.from(String(value)).toString('base64'));
-      addCredentialsInFile(String(value));
+      addCredentials(findCredentialsInFile(String(value)));
     }
   };
 

@@ -30,11 +30,23 @@ test.each([
   ['{"user":"shop","apiKey":"plum otter lantern"}', 'plum otter lantern'],
   ['Server=db;User Id=shop;Password=plum-otter;Timeout=5', 'plum-otter'],
   ['db.user = shop\r\ndb.password = plum;otter lantern\r\n', 'plum;otter lantern'],
+  ['{"Default":"Server=db;Password=plum-otter-lantern;"}', 'plum-otter-lantern'],
+  ['url=jdbc:postgresql://db/x?user=shop&password=plum-otter&ssl=true', 'plum-otter'],
+  ['password: >-\n  plum otter\nuser: shop\n', 'plum otter'],
 ])('masks the password in a Secret that holds the file %j, but not the user', (file, password) => {
   const secrets = createSecretMasker();
   secrets.addObjects([buildSecret({ config: file })]);
 
   expect(secrets.hide(`flyway -u shop -p ${password} failed`)).toBe('flyway -u shop -p *** failed');
+});
+
+test("leaves the other settings and the comments of a Secret's file visible", () => {
+  const secrets = createSecretMasker();
+  const file = '# password: must be long\nKEYCLOAK_URL=https://sso.example\nTOKEN_STORE=redis\nTOKEN_LIMIT=1000\n';
+  secrets.addObjects([buildSecret({ config: file })]);
+
+  const message = 'redis must not get 1000 requests from https://sso.example';
+  expect(secrets.hide(message)).toBe(message);
 });
 
 describe('a password-like value', () => {
