@@ -121,6 +121,7 @@ const checkFraction = (
   requests: number,
   sent: readonly RecordedRequest[] | undefined,
   isFailure: RequestTest | null,
+  isLowerBound: boolean,
 ): string[] => {
   const text = `${claim} is ${failures}/${requests}`;
   if (failures > requests) return [text];
@@ -135,7 +136,7 @@ const checkFraction = (
   const [least, most] = [Math.min(...counts), Math.max(...counts)];
   // Each pod is scraped at another time, so the counted requests are not exactly consecutive.
   const tolerance = 2 + 2 * Math.sqrt(most);
-  return failures < least - tolerance || failures > most + tolerance
+  return (failures < least - tolerance && !isLowerBound) || failures > most + tolerance
     ? [`${text}, but any ${requests} requests in a row had between ${least} and ${most}`]
     : [];
 };
@@ -154,10 +155,16 @@ const checkStepMetric = (
   if (requests === null || failures === null) return [];
   const claim = `at ${step.weight}%, ${name} of`;
   const column = /latency > [\d.]+ m?s/.exec(run.summary)?.[0] ?? '';
-  const findTest = (role: Role, text: string): RequestTest | null =>
-    role === 'canary' && explanation.includes('its rate is a lower bound') ? null : findFailureTest(name, text);
+  const isLowerBound = (role: Role): boolean => role === 'canary' && explanation.includes('its rate is a lower bound');
   const faults = ROLES.flatMap((role) =>
-    checkFraction(`${claim} ${role}`, failures[role], requests[role], sent?.inStep[role], findTest(role, column)),
+    checkFraction(
+      `${claim} ${role}`,
+      failures[role],
+      requests[role],
+      sent?.inStep[role],
+      findFailureTest(name, column),
+      isLowerBound(role),
+    ),
   );
   const [text, ...groups] = EXPLAINED_RATES.exec(explanation) ?? [];
   // Without requests of its own, stable is shown with those from before the rollout.
@@ -168,7 +175,14 @@ const checkStepMetric = (
   for (const [index, role] of ROLES.entries()) {
     const [part, whole] = [parseCount(groups[2 * index]), parseCount(groups[2 * index + 1])];
     faults.push(
-      ...checkFraction(`${claim} ${role} in its verdict`, part, whole, sent?.soFar[role], findTest(role, text)),
+      ...checkFraction(
+        `${claim} ${role} in its verdict`,
+        part,
+        whole,
+        sent?.soFar[role],
+        findFailureTest(name, text),
+        isLowerBound(role),
+      ),
     );
     if (groups[4] === undefined && ((hasSameBound && part !== failures[role]) || whole !== requests[role]))
       faults.push(

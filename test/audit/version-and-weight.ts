@@ -146,7 +146,9 @@ const checkRelease = (
     .split(/[\s,]+/)
     .filter((name) => name !== deployment && release.steps.length === 0)
     .flatMap((name) => listWorkloadImages(findWorkload(state, namespace, name)));
-  const ownImages = toImages.filter((image) => !imagesOfOthers.includes(image));
+  const isInStablesRepository = (image: string): boolean =>
+    listWorkloadImages(stable).some((own) => own.split(/[:@]/)[0] === image.split(/[:@]/)[0]);
+  const ownImages = toImages.filter((image) => !imagesOfOthers.includes(image) || isInStablesRepository(image));
   if (status === 'promoted')
     faults.push(...checkImages(state, stable, ownImages), ...checkAnalysedImages(record, stable, start, run.endedAt));
   else if (stable.kind === 'Deployment' && !hasWriteTo(record.foreignWrites, stable, start, run.endedAt))
