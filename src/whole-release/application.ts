@@ -47,7 +47,7 @@ export interface InstalledRevision {
   readonly rollbackHooks: readonly KubeObject[];
   /** The ConfigMaps and Secrets that this revision wrote as pre-upgrade hooks. */
   readonly configHooks: readonly KubeObject[];
-  /** All pre-upgrade hooks of this revision that stay in the cluster, except for Jobs and Pods. */
+  /** All upgrade hooks of this revision that stay in the cluster, except for Jobs and Pods. */
   readonly lastingHooks: readonly KubeObject[];
 }
 
@@ -205,7 +205,8 @@ export const createApplication = ({
     const hooks = await readUpgradeHooks(reader, release.value);
     const installedRevision = {
       ...{ release: release.value, objects: objects.value, rollbackHooks },
-      ...{ configHooks: listConfigHooks(hooks), lastingHooks: listLastingHooks(hooks) },
+      configHooks: listConfigHooks(hooks),
+      lastingHooks: listLastingHooks(hooks.map((hook) => ({ ...hook, when: 'before' }))),
     };
     revisions.set(number, installedRevision);
     return ok(installedRevision);

@@ -168,6 +168,27 @@ test('a Helm rollback deletes the access that new hooks gave, and restores a hoo
   });
 });
 
+test('a Helm rollback keeps an earlier install hook, and what a Job wrote to a hook, even without a record', () => {
+  const buildApp = (tag: string, roleHook: object) => [
+    buildManifest('v1', 'Secret', 'certs', {}, { ...HOOK, labels: { chart: tag } }),
+    buildRole('setup', ['pods'], roleHook),
+    ...buildRoutedService('web', tag),
+  ];
+  const installed = buildApp('1', { annotations: { 'helm.sh/hook': 'pre-install' } });
+  return inTeam({ tool: 'helm', inputs: WEB, installed }, async (team) => {
+    const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+    await team.deploy(buildApp('2', HOOK));
+    editObject(team, readCerts(), (secret) => Object.assign(secret, { data: { CERT: btoa('made-up') } }));
+    for (const { metadata } of team.cluster.list('v1', 'ConfigMap', 'shop'))
+      if (metadata.name.startsWith('web-rollback-')) team.cluster.delete('v1', 'ConfigMap', 'shop', metadata.name);
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+
+    expect(readCerts()).toMatchObject({ data: { CERT: btoa('made-up') }, metadata: { labels: { chart: '1' } } });
+    expect(listObjectNames(team, RBAC, 'Role')).toEqual(['setup']);
+  });
+});
+
 test('a promotion leaves no marks on hooks, so a later rejection finds them as the chart wrote them', () =>
   inChartWithHooks(async (team) => {
     expectStatus(await team.deploy(buildChart('2', 'secrets')), 'promoted', 'completed', 0);

@@ -83,6 +83,7 @@ const replaceObjects = (cluster: SandboxCluster, old: readonly KubeObject[], obj
 const formatRelease = ({ config, objects, status, description }: Omit<MockHelmRevision, 'revision'>): string => {
   const hooks = objects.filter(getHookEvents).map((hook) => ({
     name: hook.metadata.name,
+    kind: hook.kind,
     events: getHookEvents(hook)?.split(','),
     delete_policies: hook.metadata.annotations?.['helm.sh/hook-delete-policy']?.split(','),
     manifest: JSON.stringify(hook),

@@ -13,6 +13,7 @@ import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { parseReleaseRecord, readReleaseRecord } from '../objects/record.ts';
 import { mayOwnVolumeClaims, withDataPreserved } from '../objects/retention.ts';
 import { listWorkloadImages } from '../objects/workloads.ts';
+import { listNewHooks, restoreRevisionHooks } from '../rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
 import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, type SourceMigration } from '../source.ts';
 import {
@@ -138,12 +139,6 @@ const findRecordOfRevision = (
   return isWhole && haveSameOrigin(history, own, current) && haveSameOrigin(history, earlier, target) ? record : null;
 };
 
-/** `helm rollback` runs no upgrade hooks, so it would leave a Role or Secret that is a hook as the release made it. */
-const listChangedHooks = (target: InstalledRevision, current: InstalledRevision): readonly KubeObject[] => {
-  const currentTexts = new Set(current.lastingHooks.map(toCanonicalJson));
-  return target.lastingHooks.filter((hook) => !currentTexts.has(toCanonicalJson(hook)));
-};
-
 const toHookMigration = (object: KubeObject): SourceMigration => ({
   object,
   origin: 'hook',
@@ -181,11 +176,19 @@ export const loadHelmRollback = async (
     ...{ objects: target.value.objects, installed: current.value.objects, entries: entries.value ?? [] },
   });
   if (!objects.ok) return objects;
-  application.correctedRevisions.set(revision, objects.value);
+  const hookRollback = {
+    application,
+    namespace,
+    target: target.value,
+    current: current.value,
+    entries: entries.value ?? [],
+  };
+  const restoredHooks = await restoreRevisionHooks(hookRollback);
+  if (!restoredHooks.ok) return restoredHooks;
+  const hooks = restoredHooks.value.map(({ object }) => object);
+  application.correctedRevisions.set(revision, [...hooks, ...objects.value]);
 
-  const isInTarget = (hook: KubeObject): boolean =>
-    [...target.value.lastingHooks, ...target.value.objects].some((other) => isSameKubeObject(namespace, hook, other));
-  const changedHooks = listChangedHooks(target.value, current.value);
+  const changedHooks = restoredHooks.value.filter(({ isChanged }) => isChanged).map(({ object }) => object);
   const warnings: Finding[] = [];
   if (record !== null && entries.value === null)
     warnings.push(
@@ -206,10 +209,12 @@ export const loadHelmRollback = async (
   return ok({
     objects: objects.value,
     migrations: changedHooks.filter((hook) => !mayOwnVolumeClaims(hook)).map(toHookMigration),
-    newHooks: current.value.lastingHooks.filter((hook) => !isInTarget(hook)),
+    newHooks: listNewHooks(hookRollback),
     digest: computeReleaseDigest(rolloutId),
     rendered: target.value.release,
-    configHooks: target.value.configHooks,
+    configHooks: hooks.filter((hook) =>
+      target.value.configHooks.some((other) => isSameKubeObject(namespace, hook, other)),
+    ),
     rollback: { ...revisions.value, ...(record !== null && entries.value !== null && { undoes: record.digest }) },
     warnings,
   });

@@ -11,8 +11,10 @@ import { ok, problem } from '../../util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import { restoreRevisionHooks } from '../rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
 import { loadUndoneRelease } from '../rollback/undone-release.ts';
+import type { ResultOrFindings } from '../source.ts';
 import {
   hasSameReleaseDigest,
   listConfigHooks,
@@ -147,32 +149,41 @@ export const correctRevision = async (
   const objects = target.ok
     ? await correctRevisionObjects({ ...rollback, objects: target.value.objects, installed, entries })
     : target;
-  if (objects.ok) return objects;
-  const { code = 'cluster-unreachable', message = '' } = objects.problem[0] ?? {};
+  return toTaskInput(objects);
+};
+
+const toTaskInput = <Value>(result: ResultOrFindings<Value>): TaskInput<Value> => {
+  if (result.ok) return result;
+  const { code = 'cluster-unreachable', message = '' } = result.problem[0] ?? {};
   return problem(
     code === 'cluster-unreachable' ? { kind: 'unreachable', why: message } : createTaskFailure(code, message),
   );
 };
 
+/** Loads the hooks and the objects of the revision that a rollback restores. */
 const loadCorrectedRevision = async (
   context: TaskContext,
   helm: HelmClient,
   revision: number,
 ): Promise<TaskInput<readonly KubeObject[]>> => {
-  const { correctedRevisions } = context.application;
-  const cachedObjects = correctedRevisions.get(revision);
+  const { application, stable, plan } = context;
+  const cachedObjects = application.correctedRevisions.get(revision);
   if (cachedObjects !== undefined) return ok(cachedObjects);
+  const target = await application.readRevision(helm, revision);
+  const current = await application.readRevision(helm, plan.helm?.installed ?? plan.helm?.revision ?? revision);
+  if (!target.ok || !current.ok)
+    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
   const release = await loadUndoneRelease(context);
   if (!release.ok) return release;
-  const objects = await correctRevision(
-    context,
-    helm,
-    revision,
-    await loadInstalledObjects(context),
-    release.value.entries,
-  );
-  if (objects.ok) correctedRevisions.set(revision, objects.value);
-  return objects;
+  const { entries } = release.value;
+  const objects = await correctRevision(context, helm, revision, current.value.objects, entries);
+  if (!objects.ok) return objects;
+  const rollback = { application, namespace: stable.namespace, target: target.value, current: current.value, entries };
+  const hooks = toTaskInput(await restoreRevisionHooks(rollback));
+  if (!hooks.ok) return hooks;
+  const corrected = [...hooks.value.map(({ object }) => object), ...objects.value];
+  application.correctedRevisions.set(revision, corrected);
+  return ok(corrected);
 };
 
 /** Loads the objects from the release's files or, for a Helm rollback, from the target revision. */
@@ -184,13 +195,7 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
     return ok([...listConfigHooks(source.value.chart?.hooks), ...listManifestObjects(source.value)]);
   }
   const helm = findHelmClientForPlannedRelease(context);
-  if (helm !== null) {
-    const revision = await context.application.readRevision(helm, rollbackRevision);
-    if (revision.ok) {
-      const objects = await loadCorrectedRevision(context, helm, rollbackRevision);
-      return objects.ok ? ok([...revision.value.lastingHooks, ...objects.value]) : objects;
-    }
-  }
+  if (helm !== null) return loadCorrectedRevision(context, helm, rollbackRevision);
   return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
 };
 

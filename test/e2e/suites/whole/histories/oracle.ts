@@ -5,11 +5,8 @@ import { type ClusterSnapshot, LAST_APPLIED_PATH, type ObjectFields } from './sn
 export interface UndoneRelease {
   readonly before: ClusterSnapshot;
   readonly after: ClusterSnapshot;
-  /**
-   * The part that a rollback restores. The action did not see a release by the team, so it restores only stable's pod
-   * template, or runs `helm rollback`, which leaves hooks alone.
-   */
-  readonly scope: 'everything' | 'pod-template' | 'all-but-hooks';
+  /** The part that a rollback restores. After a team's own kubectl, only stable's earlier pod template is known. */
+  readonly scope: 'everything' | 'pod-template';
 }
 
 export interface Expectation {
@@ -89,19 +86,16 @@ const revertChangedFields = (name: string, release: UndoneRelease, present: Obje
 /** `present` is the snapshot from just before the rollback. */
 export const expectAfterRollback = (release: UndoneRelease, present: ClusterSnapshot): Expectation => {
   const { before, after, scope } = release;
-  const isInScope = (name: string, fields: ObjectFields): boolean => {
-    if (scope === 'pod-template') return name === 'Deployment/web';
-    return scope === 'everything' || !fields.has('metadata.annotations.helm.sh/hook');
-  };
+  const isInScope = (name: string): boolean => scope === 'everything' || name === 'Deployment/web';
   const remaining = new Map<string, ObjectFields>();
   const created = new Map<string, ObjectFields>();
   for (const [name, fields] of present) {
-    if (!isInScope(name, fields) || !after.has(name)) remaining.set(name, fields);
+    if (!isInScope(name) || !after.has(name)) remaining.set(name, fields);
     else if (before.has(name)) remaining.set(name, revertChangedFields(name, release, fields));
     else created.set(name, fields);
   }
   for (const [name, fields] of before)
-    if (isInScope(name, fields) && !after.has(name) && !present.has(name))
+    if (isInScope(name) && !after.has(name) && !present.has(name))
       remaining.set(name, new Map([...fields].filter(([path]) => !IDENTITY_PATHS.includes(path))));
   const wasWrittenSince = (name: string, fields: ObjectFields): boolean =>
     name.startsWith('ConfigMap/') && listDifferingPaths(fields, after.get(name) ?? NO_FIELDS).length > 0;

@@ -239,7 +239,7 @@ const playTeamDeploy = async (playback: Playback, version: AppVersion): Promise<
   playback.lastRelease = isHelmTool(history.tool)
     ? {
         ...snapshots,
-        scope: 'all-but-hooks',
+        scope: 'everything',
         usedHelm: true,
         usedFiles: true,
         deployment: history.layout.services.join(', '),

@@ -1,0 +1,93 @@
+// `helm rollback` runs no upgrade hooks, so it would leave a Role or Secret that is a hook as the release made it.
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { ReplacedObject } from '../../model/rollback-record.ts';
+import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
+import { mapInBatches } from '../../util/batches.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { Application, InstalledRevision } from '../application.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
+import { undoObjectChange } from '../objects/undo.ts';
+import { createObjectRefResolver, formatObjectName, isSameKubeObject } from '../plan/compare.ts';
+import { concatResultLists, type ResultOrFindings } from '../source.ts';
+import { createApiTimeoutSignal } from '../tasks/task.ts';
+import {
+  listEntriesOfObject,
+  restoreReplacedObject,
+  toRecordedContent,
+  withoutAllocatedAddresses,
+} from './replaced.ts';
+
+export interface HookRollback {
+  readonly application: Application;
+  readonly namespace: string;
+  readonly target: InstalledRevision;
+  readonly current: InstalledRevision;
+  /** The entries of the rollback record of the current revision. The list is empty if it has no record. */
+  readonly entries: readonly ReplacedObject[];
+}
+
+export interface RestoredHook {
+  readonly object: KubeObject;
+  /** False if the undone release left the hook as it was. */
+  readonly isChanged: boolean;
+}
+
+const toContent = (object: KubeObject): KubeObject => withoutAllocatedAddresses(toRecordedContent(object));
+
+/** Takes back only what the release changed, because a Job or a person may have written to the hook too. */
+const restoreHook = (
+  manifest: KubeObject,
+  currentManifest: KubeObject,
+  live: KubeObject,
+  entries: readonly ReplacedObject[],
+): RestoredHook => {
+  const restored =
+    entries.length > 0
+      ? restoreReplacedObject(entries, live)
+      : undoObjectChange(withStringDataEncoded(manifest), withStringDataEncoded(currentManifest), live);
+  const object = toContent(restored ?? live);
+  return { object, isChanged: toCanonicalJson(object) !== toCanonicalJson(toContent(live)) };
+};
+
+/** Returns the lasting hooks of the target revision, with the content that they had before the release. */
+export const restoreRevisionHooks = async ({
+  application,
+  namespace,
+  target,
+  current,
+  entries,
+}: HookRollback): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
+  const { cluster } = application;
+  const signal = createApiTimeoutSignal();
+  const locate = await createObjectRefResolver({ application, namespace, rolloutId: '', signal }, target.lastingHooks);
+  if (!locate.ok) return locate;
+  const results = await mapInBatches(
+    target.lastingHooks,
+    async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
+      const currentManifest = [...current.lastingHooks, ...current.objects].find((object) =>
+        isSameKubeObject(namespace, object, manifest),
+      );
+      const uncorrected = {
+        object: manifest,
+        isChanged: toCanonicalJson(manifest) !== toCanonicalJson(currentManifest),
+      };
+      const ref = locate.value(manifest);
+      if (ref === null) return ok([uncorrected]);
+      const live = await cluster.read(ref, createApiTimeoutSignal());
+      // The comparison with the cluster reports a missing permission, together with the others.
+      if (live.kind === 'missing' || live.kind === 'forbidden') return ok([uncorrected]);
+      if (live.kind !== 'ok') return problem([toApiErrorFinding(live, formatObjectName(ref), cluster.server)]);
+      return ok([restoreHook(manifest, currentManifest ?? manifest, live.value, listEntriesOfObject(entries, ref))]);
+    },
+  );
+  return concatResultLists(results);
+};
+
+/** Lists the lasting hooks that the release brought. The earlier version may have had one as an install hook. */
+export const listNewHooks = ({ namespace, target, current, entries }: HookRollback): readonly KubeObject[] =>
+  current.lastingHooks.filter((hook) => {
+    const isHook = (object: KubeObject | null): boolean => object !== null && isSameKubeObject(namespace, hook, object);
+    const wasHook = target.release.hooks.some(({ kind, name }) => kind === hook.kind && name === hook.metadata.name);
+    return !wasHook && !target.objects.some(isHook) && !entries.some(({ before }) => isHook(before));
+  });
