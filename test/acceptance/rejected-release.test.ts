@@ -189,6 +189,24 @@ test('a Helm rollback keeps an earlier install hook, and what a Job wrote to a h
   });
 });
 
+test('a Helm rollback restores a hook Secret that stable reads, as it was edited by hand', () => {
+  const buildApp = (tag: string) => [
+    buildManifest('v1', 'Secret', 'keys', { data: { KEY: btoa(`key-${tag}`) } }, HOOK),
+    ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'keys' } }] } }),
+  ];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+    const readKeys = () => team.cluster.get('v1', 'Secret', 'shop', 'keys') as KubeObject;
+    editObject(team, readKeys(), (secret) => Object.assign(secret, { data: { KEY: btoa('rotated') } }));
+    await team.deploy(buildApp('2'));
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+    expect(readKeys()['data']).toEqual({ KEY: btoa('rotated') });
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+    expect(readKeys()['data']).toEqual({ KEY: btoa('key-2') });
+  });
+});
+
 test('a promotion leaves no marks on hooks, so a later rejection finds them as the chart wrote them', () =>
   inChartWithHooks(async (team) => {
     expectStatus(await team.deploy(buildChart('2', 'secrets')), 'promoted', 'completed', 0);

@@ -15,6 +15,7 @@ import { listEarlyHooks, withHookContent } from '../tasks/hooks.ts';
 import { loadMigrationManifest } from '../tasks/migrations.ts';
 import { loadNextVersion } from '../tasks/next-version.ts';
 import { loadChangedVersion } from '../tasks/objects.ts';
+import { loadReleaseObject } from '../tasks/release-files.ts';
 import type { TaskContext, TaskInput } from '../tasks/task.ts';
 
 /** A write that the release is about to make. */
@@ -54,6 +55,19 @@ export const listHookWrites = (context: TaskContext): readonly UpcomingWrite[] =
       return manifest.ok ? ok(withHookContent(live, manifest.value)) : manifest;
     },
   }));
+
+/** Lists the hooks that the canary tested in a copy. They are written at the promotion, before Helm runs. */
+export const listTestedHookWrites = (context: TaskContext, copies: readonly ConfigCopy[]): readonly UpcomingWrite[] =>
+  copies
+    .filter(({ isHook }) => isHook)
+    .map(({ kind, name }) => {
+      const ref = buildConfigMapOrSecretRef(context, kind, name);
+      const predict: UpcomingWrite['predict'] = async (live) => {
+        const manifest = await loadReleaseObject(context, ref);
+        return manifest.ok ? ok(withHookContent(live, manifest.value)) : manifest;
+      };
+      return { ref, predict };
+    });
 
 /** Lists what changes together with stable's pods. The rest of these objects is written, and recorded, later. */
 export const listPromotionWrites = (

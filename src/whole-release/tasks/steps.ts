@@ -13,7 +13,12 @@ import { isHelmPlannedLast } from '../../model/application.ts';
 import type { PortChange } from '../../model/service-ports.ts';
 import { isJobOrPod, isRollingWorkloadKind } from '../objects/workloads.ts';
 import { buildDeleteUnusedRecordsTask, listSaveReplacedObjectsTasks } from '../rollback/save.ts';
-import { listChangeWrites, listHookWrites, listPromotionWrites } from '../rollback/upcoming-writes.ts';
+import {
+  listChangeWrites,
+  listHookWrites,
+  listPromotionWrites,
+  listTestedHookWrites,
+} from '../rollback/upcoming-writes.ts';
 import { buildRetargetServiceTask, buildSetChartStrategyTask } from './before-stable.ts';
 import { buildConfigBackupRef, buildRevertChartConfigTask, listPromoteChartConfigTasks } from './chart-config.ts';
 import {
@@ -139,9 +144,9 @@ const listPromoteTasks = (context: TaskContext, { started }: ApplicationProgress
   // Once Helm has begun, it alone writes the chart's objects.
   if ('helm' in started) return listHelmTasks(context);
   const writesStable = context.plan.helm === undefined || runsHelmLast;
-  const writes = writesStable
-    ? listPromotionWrites(context, listCanaryConfigCopies(context), listOwnPortChanges(context))
-    : [];
+  const copies = listCanaryConfigCopies(context);
+  const writes = [...listTestedHookWrites(context, copies)];
+  if (writesStable) writes.push(...listPromotionWrites(context, copies, listOwnPortChanges(context)));
   const tasks = [
     ...listSaveReplacedObjectsTasks(context, 'promote', writes),
     ...(runsHelmLast ? listStableRefs(context).map((ref) => buildSetChartStrategyTask(context, ref)) : []),

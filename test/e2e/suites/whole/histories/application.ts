@@ -9,7 +9,7 @@ export interface AppLayout {
   readonly services: readonly string[];
   /** If false, the routes of the services were created separately. */
   readonly hasRoutesInFiles: boolean;
-  /** If true, the ServiceAccount, its Role and the worker's ConfigMap are Helm hooks, beside a migration Job. */
+  /** If true, the ServiceAccount, its Role, the worker's ConfigMap and `token` are Helm hooks, beside a migration Job. */
   readonly hasHooks: boolean;
   /** Further flags in the `helm` input. */
   readonly helmFlags?: readonly string[];
@@ -157,7 +157,7 @@ const buildBackgroundObjects = ({ tag, workerQueue, schedule }: AppVersion, hook
   ];
 };
 
-const buildConfigObjects = ({ commit, settings, flags, keys, token }: AppVersion): readonly object[] => {
+const buildConfigObjects = ({ commit, settings, flags, keys, token }: AppVersion, hook: object): readonly object[] => {
   const data = Object.fromEntries(Object.entries(keys).map(([key, value]) => [key, btoa(value)]));
   const objects = [
     buildConfigMap('settings', settings),
@@ -165,7 +165,7 @@ const buildConfigObjects = ({ commit, settings, flags, keys, token }: AppVersion
     buildObject('v1', 'Secret', 'keys', { data }),
   ];
   if (flags !== null) objects.push(buildConfigMap('flags', flags));
-  if (token !== null) objects.push(buildObject('v1', 'Secret', 'token', { stringData: { TOKEN: token } }));
+  if (token !== null) objects.push(buildObject('v1', 'Secret', 'token', { stringData: { TOKEN: token } }, hook));
   return objects;
 };
 
@@ -245,7 +245,7 @@ export const buildApplicationObjects = (
     buildService(name),
   ];
   const objects = [
-    ...buildConfigObjects(version),
+    ...buildConfigObjects(version, hook),
     ...buildAccessObjects(version, namespace, hook),
     buildWebDeployment(version),
     buildService('web'),

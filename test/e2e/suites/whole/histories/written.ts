@@ -41,6 +41,13 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     layout: { hasHooks: true },
     steps: [release(1, { readable: ['secrets'], workerQueue: 'q1' }, BAD)],
   },
+  {
+    name: 'hooks-come-back',
+    tools: HELM,
+    layout: { hasHooks: true },
+    installed: { token: 'made-up-token-0' },
+    steps: [release(1, { token: 'made-up-token-1', readable: ['secrets'], workerQueue: 'q1' }), ROLLBACK, ROLLBACK],
+  },
   { name: 'new-access', tools: APPLY_AND_HELM, steps: [release(1, { hasWideAccess: true }, BAD)] },
   {
     name: 'kept-database',
