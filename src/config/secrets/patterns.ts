@@ -29,7 +29,7 @@ const LONG_WORD_PATTERN = /[A-Za-z0-9+_]{20,}/g;
 
 /** Matches a credential's key in a file, up to its value. In YAML, that may follow `|` or `>-` on the next line. */
 const FILE_KEY =
-  /(?:passw(?:or)?d|passphrase|(?<!by|com)pass|pwd|secret|token|(?:api|access|private|secret)[-_.]?key)["']?[ \t]{0,20}[:=][ \t]{0,20}(?:[|>][-+]?\s{1,80})?/;
+  /(?:(?:passw(?:or)?d|secret_key)(?:_\w{1,30})?|passphrase|(?<!by|com)pass|pwd?|secret|token|(?:api|access|private|secret|[-_.])key)["']?[ \t]{0,20}[:=][ \t]{0,20}(?:[|>][-+]?\s{1,80})?/;
 /** An unquoted value ends with its word in a connection string, and with its line in other files. */
 const FILE_VALUE_PATTERNS = [/"([^"\n]{1,200})|'([^'\n]{1,200})|([^\s"';&]{1,200})/, /([^\s"'][^\r\n]{0,200})/].map(
   (value) => new RegExp(`${FILE_KEY.source}(?=${value.source})`, 'gi'),

@@ -33,6 +33,10 @@ test.each([
   ['{"Default":"Server=db;Password=plum-otter-lantern;"}', 'plum-otter-lantern'],
   ['url=jdbc:postgresql://db/x?user=shop&password=plum-otter&ssl=true', 'plum-otter'],
   ['password: >-\n  plum otter\nuser: shop\n', 'plum otter'],
+  ...['DB_PASSWORD_PROD', 'DB_PW', 'ENCRYPTION_KEY', 'SECRET_KEY_BASE'].map((key) => [
+    `${key}=Plum-otter!`,
+    'Plum-otter!',
+  ]),
 ])('masks the password in a Secret that holds the file %j, but not the user', (file, password) => {
   const secrets = createSecretMasker();
   secrets.addObjects([buildSecret({ config: file })]);
