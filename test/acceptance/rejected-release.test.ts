@@ -207,6 +207,32 @@ test('a Helm rollback restores a hook Secret that stable reads, as it was edited
   });
 });
 
+test('a Helm rollback restores a former install hook, and leaves a rotated key in a hook that is kept', () => {
+  const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
+  const buildApp = (tag: string, data: object, role: KubeObject) => [
+    buildManifest('v1', 'Secret', 'certs', { data }, kept),
+    role,
+    ...buildRoutedService('web', tag),
+  ];
+  const installHook = buildRole('setup', ['pods'], { annotations: { 'helm.sh/hook': 'pre-install' } });
+  return inTeam(
+    { tool: 'helm', inputs: WEB, installed: buildApp('1', { MODE: btoa('1') }, installHook) },
+    async (team) => {
+      const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+      const writeCert = (value: string) =>
+        editObject(team, readCerts(), (secret) => Object.assign(secret['data'] as object, { CERT: btoa(value) }));
+      writeCert('old');
+      await team.deploy(buildApp('2', { MODE: btoa('2'), NEW: btoa('2') }, buildRole('setup', ['secrets'], HOOK)));
+      writeCert('rotated');
+
+      expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+
+      expect(readCerts()['data']).toEqual({ MODE: btoa('1'), CERT: btoa('rotated') });
+      expect(readRules(team, 'setup')).toEqual(buildRules('pods'));
+    },
+  );
+});
+
 test('a promotion leaves no marks on hooks, so a later rejection finds them as the chart wrote them', () =>
   inChartWithHooks(async (team) => {
     expectStatus(await team.deploy(buildChart('2', 'secrets')), 'promoted', 'completed', 0);

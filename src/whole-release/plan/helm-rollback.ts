@@ -188,6 +188,7 @@ export const loadHelmRollback = async (
   const hooks = restoredHooks.value.map(({ object }) => object);
   application.correctedRevisions.set(revision, [...hooks, ...objects.value]);
 
+  const configHooks = [...target.value.configHooks, ...current.value.configHooks];
   const changedHooks = restoredHooks.value.filter(({ isChanged }) => isChanged).map(({ object }) => object);
   const warnings: Finding[] = [];
   if (record !== null && entries.value === null)
@@ -212,9 +213,7 @@ export const loadHelmRollback = async (
     newHooks: listNewHooks(hookRollback),
     digest: computeReleaseDigest(rolloutId),
     rendered: target.value.release,
-    configHooks: hooks.filter((hook) =>
-      target.value.configHooks.some((other) => isSameKubeObject(namespace, hook, other)),
-    ),
+    configHooks: hooks.filter((hook) => configHooks.some((other) => isSameKubeObject(namespace, hook, other))),
     rollback: { ...revisions.value, ...(record !== null && entries.value !== null && { undoes: record.digest }) },
     warnings,
   });

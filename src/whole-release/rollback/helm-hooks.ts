@@ -50,44 +50,45 @@ const restoreHook = (
   return { object, isChanged: toCanonicalJson(object) !== toCanonicalJson(toContent(live)) };
 };
 
-/** Returns the lasting hooks of the target revision, with the content that they had before the release. */
-export const restoreRevisionHooks = async ({
-  application,
-  namespace,
-  target,
-  current,
-  entries,
-}: HookRollback): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
+/** Lists the current revision's hooks that the target revision has neither as upgrade hooks nor as objects. */
+const listAddedHooks = ({ namespace, target, current }: HookRollback): readonly KubeObject[] =>
+  current.lastingHooks.filter(
+    (hook) => ![...target.lastingHooks, ...target.objects].some((other) => isSameKubeObject(namespace, hook, other)),
+  );
+
+/** An added hook may be older than the release, for example as an install hook. */
+const didExistBefore = ({ namespace, target, entries }: HookRollback, hook: KubeObject): boolean =>
+  target.release.hooks.some(({ kind, name }) => kind === hook.kind && name === hook.metadata.name) ||
+  entries.some(({ before }) => before !== null && isSameKubeObject(namespace, hook, before));
+
+/** Returns the lasting hooks that the earlier version had, with the content that they had before the release. */
+export const restoreRevisionHooks = async (
+  rollback: HookRollback,
+): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
+  const { application, namespace, target, current, entries } = rollback;
+  const hooks = [...target.lastingHooks, ...listAddedHooks(rollback).filter((hook) => didExistBefore(rollback, hook))];
   const { cluster } = application;
   const signal = createApiTimeoutSignal();
-  const locate = await createObjectRefResolver({ application, namespace, rolloutId: '', signal }, target.lastingHooks);
+  const locate = await createObjectRefResolver({ application, namespace, rolloutId: '', signal }, hooks);
   if (!locate.ok) return locate;
-  const results = await mapInBatches(
-    target.lastingHooks,
-    async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
-      const currentManifest = [...current.lastingHooks, ...current.objects].find((object) =>
-        isSameKubeObject(namespace, object, manifest),
-      );
-      const uncorrected = {
-        object: manifest,
-        isChanged: toCanonicalJson(manifest) !== toCanonicalJson(currentManifest),
-      };
-      const ref = locate.value(manifest);
-      if (ref === null) return ok([uncorrected]);
-      const live = await cluster.read(ref, createApiTimeoutSignal());
-      // The comparison with the cluster reports a missing permission, together with the others.
-      if (live.kind === 'missing' || live.kind === 'forbidden') return ok([uncorrected]);
-      if (live.kind !== 'ok') return problem([toApiErrorFinding(live, formatObjectName(ref), cluster.server)]);
-      return ok([restoreHook(manifest, currentManifest ?? manifest, live.value, listEntriesOfObject(entries, ref))]);
-    },
-  );
+  const results = await mapInBatches(hooks, async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
+    const currentManifest = [...current.lastingHooks, ...current.objects].find((object) =>
+      isSameKubeObject(namespace, object, manifest),
+    );
+    const uncorrected = {
+      object: manifest,
+      isChanged: toCanonicalJson(manifest) !== toCanonicalJson(currentManifest),
+    };
+    const ref = locate.value(manifest);
+    if (ref === null) return ok([uncorrected]);
+    const live = await cluster.read(ref, createApiTimeoutSignal());
+    // The comparison with the cluster reports a missing permission, together with the others.
+    if (live.kind === 'missing' || live.kind === 'forbidden') return ok([uncorrected]);
+    if (live.kind !== 'ok') return problem([toApiErrorFinding(live, formatObjectName(ref), cluster.server)]);
+    return ok([restoreHook(manifest, currentManifest ?? manifest, live.value, listEntriesOfObject(entries, ref))]);
+  });
   return concatResultLists(results);
 };
 
-/** Lists the lasting hooks that the release brought. The earlier version may have had one as an install hook. */
-export const listNewHooks = ({ namespace, target, current, entries }: HookRollback): readonly KubeObject[] =>
-  current.lastingHooks.filter((hook) => {
-    const isHook = (object: KubeObject | null): boolean => object !== null && isSameKubeObject(namespace, hook, object);
-    const wasHook = target.release.hooks.some(({ kind, name }) => kind === hook.kind && name === hook.metadata.name);
-    return !wasHook && !target.objects.some(isHook) && !entries.some(({ before }) => isHook(before));
-  });
+export const listNewHooks = (rollback: HookRollback): readonly KubeObject[] =>
+  listAddedHooks(rollback).filter((hook) => !didExistBefore(rollback, hook));

@@ -12,7 +12,7 @@ import { getWorkloadPodTemplate, withWorkloadImages } from '../objects/workloads
 import { withRetargetedPorts } from '../tasks/before-stable.ts';
 import { buildConfigMapOrSecretRef, loadPromotedConfig } from '../tasks/config-copies.ts';
 import { listEarlyHooks, withHookContent } from '../tasks/hooks.ts';
-import { loadMigrationManifest } from '../tasks/migrations.ts';
+import { predictHookContent } from '../tasks/migrations.ts';
 import { loadNextVersion } from '../tasks/next-version.ts';
 import { loadChangedVersion } from '../tasks/objects.ts';
 import { loadReleaseObject } from '../tasks/release-files.ts';
@@ -50,10 +50,7 @@ const predictPromotedStable = async (
 export const listHookWrites = (context: TaskContext): readonly UpcomingWrite[] =>
   listEarlyHooks(context).map((hook) => ({
     ref: hook.ref,
-    predict: async (live) => {
-      const manifest = await loadMigrationManifest(context, hook);
-      return manifest.ok ? ok(withHookContent(live, manifest.value)) : manifest;
-    },
+    predict: (live) => predictHookContent(context, hook, live),
   }));
 
 /** Lists the hooks that the canary tested in a copy. They are written at the promotion, before Helm runs. */

@@ -21,12 +21,13 @@ import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import type { SourceMigration } from '../source.ts';
 import { deleteObjectIfSafe, findReasonToKeepObject } from './delete.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
-import { updateHookInPlace } from './hooks.ts';
+import { updateHookInPlace, withHookContent } from './hooks.ts';
 import { type RunState, readMigrationRunState } from './job-state.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { loadReleaseObject, loadReleaseSource } from './release-files.ts';
 import {
   buildTaskKey,
+  createApiTimeoutSignal,
   createTaskFailure,
   readLiveObject,
   TASK_DONE,
@@ -34,6 +35,7 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
+  toTaskErrorResult,
   writeWithConflictRetry,
 } from './task.ts';
 
@@ -116,6 +118,35 @@ const buildMigrationWriteRequest = (
     ? buildCreateObjectRequest(ref, manifest)
     : buildWriteRequestAsHelmFieldManager(ref, manifest, live, context.plan.helm?.isServerSide === true);
 
+/**
+ * Returns why a hook is merged with its manifest, and does not get only the manifest's content. Helm 4 does that if the
+ * policy does not delete the hook. A rollback's manifest is made from the live hook, so it needs no merge.
+ */
+const findReasonToKeepHook = async (
+  { application, plan }: TaskContext,
+  { replaces }: PlannedMigration,
+  live: KubeObject,
+): Promise<string | null> => {
+  if (plan.helm?.rollbackTo !== undefined) return null;
+  return replaces ? findReasonToKeepObject(application, live) : 'its delete policy keeps it';
+};
+
+/** Returns an existing hook that is no Job or Pod as this release will leave it. Null means that it stays as it is. */
+export const predictHookContent = async (
+  context: TaskContext,
+  hook: PlannedMigration,
+  live: KubeObject,
+): Promise<TaskInput<KubeObject | null>> => {
+  const manifest = await loadMigrationManifest(context, hook);
+  if (!manifest.ok) return manifest;
+  if ((await findReasonToKeepHook(context, hook, live)) === null) return ok(withHookContent(live, manifest.value));
+  const request = buildMigrationWriteRequest(context, hook, manifest.value, live);
+  if (request === null) return ok(null);
+  const stored = await context.application.cluster.send(request, { dryRun: true, signal: createApiTimeoutSignal() });
+  if (stored.kind === 'unreachable') return problem(toTaskErrorResult(hook.ref, stored));
+  return ok(stored.kind === 'ok' ? stored.value : null);
+};
+
 const buildMigrationWaitOrTimeoutResult = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
   elapsedMs < limitMs
     ? { kind: 'waiting', why }
@@ -163,7 +194,7 @@ const startMigration = async (
   migration: PlannedMigration,
   elapsedMs: Ms,
 ): Promise<TaskResult> => {
-  const { ref, replaces } = migration;
+  const { ref } = migration;
   const name = formatObjectName(ref);
   const waitForEarlierDeletion = (): TaskResult =>
     buildMigrationWaitOrTimeoutResult(
@@ -185,10 +216,7 @@ const startMigration = async (
       if (result !== null) return result;
     } else {
       if (belongsToMigration(earlierObject, migration)) return TASK_DONE;
-      // Helm 4 updates an existing hook that its policy does not delete. Helm 3 would fail.
-      reasonToKeep = replaces
-        ? await findReasonToKeepObject(context.application, earlierObject)
-        : 'its delete policy keeps it';
+      reasonToKeep = await findReasonToKeepHook(context, migration, earlierObject);
       // An existing volume or claim is left unchanged, because nearly all of its spec is immutable.
       if (reasonToKeep !== null && ref.kind.startsWith('PersistentVolume')) return TASK_DONE;
     }

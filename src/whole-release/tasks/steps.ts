@@ -208,6 +208,8 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   return [
     ...listSaveReplacedObjectsTasks(context, 'finish', listChangeWrites(context, recordedChanges)),
     recordTask,
+    // These go before any wait, because a run that completes a halted rollback no longer knows them.
+    ...possibleNewHooks.map(({ ref }) => buildDeleteNewHookTask(context, ref)),
     ...listChangesInPhases(context, 'before').map((change) => buildRemoveCreatedByAnnotationTask(context, change)),
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
       .filter(isAppliedByAction)
@@ -216,7 +218,6 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
     ...listChangesInPhases(context, 'last')
       .filter(isAppliedByAction)
       .map((change) => buildApplyChangeTask(context, change)),
-    ...possibleNewHooks.map(({ ref }) => buildDeleteNewHookTask(context, ref)),
     ...listMigrationPhaseTasks(context, 'after'),
     ...failureTasks,
     buildWriteReleaseRecordTask(context, true),
