@@ -1,0 +1,155 @@
+// Tests what a rejection and a rollback do to Helm hooks that are no Jobs or Pods.
+import { expect, test } from 'vitest';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import {
+  buildConfigMapManifest,
+  buildHookJobManifest,
+  buildManifest,
+  buildRoutedService,
+} from '../sandbox/manifests.ts';
+import { buildBinding, buildRole, buildRules, RBAC, readRules } from './roles.ts';
+import { expectStatus } from './rollout-control.ts';
+import { editObject, inTeam, listObjectNames, type Team } from './team.ts';
+
+const WEB = { deployment: 'web' };
+const PAUSED = { until: '50' };
+
+const abort = (team: Team) => team.release({ command: 'abort' });
+
+const HOOK = { annotations: { 'helm.sh/hook': 'pre-install,pre-upgrade' } };
+const buildHooks = (tag: string, resource: string): readonly KubeObject[] => [
+  buildManifest('v1', 'ServiceAccount', 'web', {}, HOOK),
+  buildRole('web', [resource], HOOK),
+  buildConfigMapManifest('worker', { MODE: tag }, HOOK),
+];
+const buildChart = (tag: string, resource: string) => [
+  ...buildHooks(tag, resource),
+  buildHookJobManifest('migrate', tag),
+  ...buildRoutedService('web', tag),
+];
+const inChartWithHooks = (body: (team: Team, readAccountUid: () => unknown) => Promise<void>) =>
+  inTeam({ tool: 'helm', inputs: WEB, installed: buildChart('1', 'configmaps') }, (team) =>
+    body(team, () => team.cluster.get('v1', 'ServiceAccount', 'shop', 'web')?.metadata.uid),
+  );
+
+test('updates hooks in place, lets stable keep its permissions meanwhile, and puts them back', () =>
+  inChartWithHooks(async (team, readAccountUid) => {
+    const uid = readAccountUid();
+    await team.deploy([...buildChart('2', 'secrets'), buildRole('extra', ['pods'], HOOK)], PAUSED);
+    expect(readRules(team, 'web')).toEqual(buildRules('configmaps', 'secrets'));
+
+    await abort(team);
+
+    expect(readAccountUid()).toBe(uid);
+    expect(listObjectNames(team, RBAC, 'Role')).toEqual(['web']);
+    expect(readRules(team, 'web')).toEqual(buildRules('configmaps'));
+    expect(team.object('ConfigMap', 'worker')['data']).toEqual({ MODE: '1' });
+  }));
+
+test('a promotion takes the old permissions from a hook, and a rollback gives them back', () =>
+  inChartWithHooks(async (team, readAccountUid) => {
+    const uid = readAccountUid();
+    expectStatus(await team.deploy(buildChart('2', 'secrets')), 'promoted', 'completed', 0);
+    expect(readRules(team, 'web')).toEqual(buildRules('secrets'));
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+    expect(readAccountUid()).toBe(uid);
+    expect(readRules(team, 'web')).toEqual(buildRules('configmaps'));
+    expect(team.object('ConfigMap', 'worker')['data']).toEqual({ MODE: '1' });
+  }));
+
+test('a Helm rollback deletes the access that new hooks gave, and restores a hook Secret that stable does not read', () => {
+  const buildKeys = (value: string) => buildManifest('v1', 'Secret', 'keys', { data: { KEY: btoa(value) } }, HOOK);
+  const installed = [buildKeys('first'), ...buildRoutedService('web', '1')];
+  return inTeam({ tool: 'helm', inputs: WEB, installed }, async (team) => {
+    const newHooks = [buildRole('wide', ['secrets'], HOOK), buildBinding('wide', HOOK)];
+    const newSecret = buildManifest('v1', 'Secret', 'extra', { data: { KEY: btoa('third') } }, HOOK);
+    await team.deploy([buildKeys('second'), ...newHooks, newSecret, ...buildRoutedService('web', '2')]);
+
+    const rollback = await team.release({ command: 'rollback', helm: 'upgrade shop' });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(team.cluster.get('v1', 'Secret', 'shop', 'keys')?.['data']).toEqual({ KEY: btoa('first') });
+    expect([...listObjectNames(team, RBAC, 'Role'), ...listObjectNames(team, RBAC, 'RoleBinding')]).toEqual([]);
+    expect(rollback.result.warnings.join()).toContain('Secret extra');
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+    expect(team.cluster.get('v1', 'Secret', 'shop', 'keys')?.['data']).toEqual({ KEY: btoa('second') });
+    expect(listObjectNames(team, RBAC, 'RoleBinding')).toEqual(['wide']);
+  });
+});
+
+test('a Helm rollback keeps an earlier install hook, and what a Job wrote to a hook, even without a record', () => {
+  const buildApp = (tag: string, roleHook: object) => [
+    buildManifest('v1', 'Secret', 'certs', {}, { ...HOOK, labels: { chart: tag } }),
+    buildRole('setup', ['pods'], roleHook),
+    ...buildRoutedService('web', tag),
+  ];
+  const installed = buildApp('1', { annotations: { 'helm.sh/hook': 'pre-install' } });
+  return inTeam({ tool: 'helm', inputs: WEB, installed }, async (team) => {
+    const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+    await team.deploy(buildApp('2', HOOK));
+    editObject(team, readCerts(), (secret) => Object.assign(secret, { data: { CERT: btoa('made-up') } }));
+    for (const { metadata } of team.cluster.list('v1', 'ConfigMap', 'shop'))
+      if (metadata.name.startsWith('web-rollback-')) team.cluster.delete('v1', 'ConfigMap', 'shop', metadata.name);
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+
+    expect(readCerts()).toMatchObject({ data: { CERT: btoa('made-up') }, metadata: { labels: { chart: '1' } } });
+    expect(listObjectNames(team, RBAC, 'Role')).toEqual(['setup']);
+  });
+});
+
+test('a Helm rollback restores a hook Secret that stable reads, as it was edited by hand', () => {
+  const buildApp = (tag: string) => [
+    buildManifest('v1', 'Secret', 'keys', { data: { KEY: btoa(`key-${tag}`) } }, HOOK),
+    ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'keys' } }] } }),
+  ];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+    const readKeys = () => team.cluster.get('v1', 'Secret', 'shop', 'keys') as KubeObject;
+    editObject(team, readKeys(), (secret) => Object.assign(secret, { data: { KEY: btoa('rotated') } }));
+    await team.deploy(buildApp('2'));
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+    expect(readKeys()['data']).toEqual({ KEY: btoa('rotated') });
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+    expect(readKeys()['data']).toEqual({ KEY: btoa('key-2') });
+  });
+});
+
+test('a Helm rollback restores a former install hook, and leaves a rotated key in a hook that is kept', () => {
+  const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
+  const buildApp = (tag: string, data: object, role: KubeObject) => [
+    buildManifest('v1', 'Secret', 'certs', { data }, kept),
+    role,
+    ...buildRoutedService('web', tag),
+  ];
+  const installHook = buildRole('setup', ['pods'], { annotations: { 'helm.sh/hook': 'pre-install' } });
+  return inTeam(
+    { tool: 'helm', inputs: WEB, installed: buildApp('1', { MODE: btoa('1') }, installHook) },
+    async (team) => {
+      const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+      const writeCert = (value: string) =>
+        editObject(team, readCerts(), (secret) => Object.assign(secret['data'] as object, { CERT: btoa(value) }));
+      writeCert('old');
+      await team.deploy(buildApp('2', { MODE: btoa('2'), NEW: btoa('2') }, buildRole('setup', ['secrets'], HOOK)));
+      writeCert('rotated');
+
+      expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+
+      expect(readCerts()['data']).toEqual({ MODE: btoa('1'), CERT: btoa('rotated') });
+      expect(readRules(team, 'setup')).toEqual(buildRules('pods'));
+    },
+  );
+});
+
+test('a promotion leaves no marks on hooks, so a later rejection finds them as the chart wrote them', () =>
+  inChartWithHooks(async (team) => {
+    expectStatus(await team.deploy(buildChart('2', 'secrets')), 'promoted', 'completed', 0);
+    expect(team.object('ConfigMap', 'worker').metadata.annotations).toEqual(HOOK.annotations);
+
+    await team.deploy(buildChart('3', 'pods'), PAUSED);
+    await abort(team);
+    expect(team.object('ConfigMap', 'worker').metadata.annotations).toEqual(HOOK.annotations);
+  }));
