@@ -29,6 +29,7 @@ import { mayCanaryHaveNoRequests } from './counting/low-traffic.ts';
 import { updateShareMeasurement } from './counting/measured-share.ts';
 import { buildNewSeriesOptions, buildUpdatedStableSeriesOptions, withAppPodNames } from './counting/new-series.ts';
 import { findNonCounterSelectorKey } from './counting/no-counter.ts';
+import { wereUsersSubtracted } from './counting/probes.ts';
 import { findStableUpdateWindow } from './counting/stable-update.ts';
 import { countStepTraffic } from './counting/step-traffic.ts';
 import { recordRequestsForTrafficShare, updateObservedTrafficShare } from './counting/traffic-share.ts';
@@ -340,6 +341,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.all) },
   ...(metric.subject === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
   ...(pollCounts.dropped.length > 0 && { isPartial: true }),
+  ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasSubtractedUsers: true }),
   ...(version === 'canary' && { failuresByPod: mergeFailuresByPod(metric.failuresByPod, pollCounts.failuresByPod) }),
   ...(version === 'canary' && pollCounts.scrapedUntil !== null && { scrapedUntil: pollCounts.scrapedUntil }),
 });

@@ -422,6 +422,8 @@ export const metricStateSchema = z.object({
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
   isPartial: flagSchema,
+  /** True if requests of the canary's users were subtracted as probes or scrapes, which the app does not count. */
+  hasSubtractedUsers: flagSchema,
   /** True if the new version lacks one of the latency bounds, so that some of its slow requests are not counted. */
   hasOtherBuckets: flagSchema,
   /**

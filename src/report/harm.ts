@@ -11,8 +11,6 @@ import { formatCount } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
 
-const NEGLIGIBLE_SHARE = 0.01;
-
 export interface CanaryHarm {
   readonly requests: number;
   readonly failures: number;
@@ -66,22 +64,11 @@ const getCanaryTrafficEnd = ({ traffic, phase, weightChanges }: Rollout): Ms =>
   traffic.wayBackDoneAt ??
   (phase === 'promoted' ? (weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
 
-/**
- * Without a route label, one request is subtracted for each scrape, although a busy app's history cannot prove that it
- * counts them. At low traffic, that may be a noticeable part of the canary's users.
- */
-const mayHaveSubtractedUsers = ({ plan, traffic }: Rollout, { name, total, scrapedUntil }: MetricState): boolean => {
-  const spec = plan.metrics.find((candidate) => candidate.name === name);
-  if (spec?.kind !== 'counted' || (spec.signals?.scrapes ?? 'not-counted') === 'not-counted') return false;
-  const scrapes = ((scrapedUntil ?? 0) - (traffic.firstAt ?? Infinity)) / plan.timings.counterMs;
-  return scrapes > NEGLIGIBLE_SHARE * total.canary.requests;
-};
-
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   findDelayedErrorCountProvider(rollout.plan) !== null ||
   metric.isPartial === true ||
+  metric.hasSubtractedUsers === true ||
   hasUncountedCanaryGap(metric) ||
-  mayHaveSubtractedUsers(rollout, metric) ||
   // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.
   rollout.reason?.code === 'lock-lost' ||
   (rollout.reason?.code === 'metric-no-data' && metric.total.canary.requests === 0) ||

@@ -88,6 +88,15 @@ const subtractRequestsFromScrapeCounts = (
  */
 type PollMemory = Record<string, Cursors[string]>;
 
+const OVERSUBTRACTED_KEY = 'oversubtracted';
+
+/**
+ * True if an idle pod counted fewer probes or scrapes than were expected. While it had users, their requests were
+ * subtracted instead.
+ */
+export const wereUsersSubtracted = (cursors: Cursors, version: VersionRole): boolean =>
+  cursors[`${OVERSUBTRACTED_KEY}|${version}`] !== undefined;
+
 /**
  * Returns the probes to subtract. A client that calls as regularly as a probe looks like one in stable's history, but
  * it follows the weight. An inferred probe is therefore dropped once any pod goes without it for two periods.
@@ -122,7 +131,13 @@ const subtractProbesAndScrapes = (
   const ms = reading.to - reading.from + (isFirst ? TARGET_DISCOVERY_MS : 0);
   // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
   // without any proves that this app does not count them.
-  if (scrapes === 'maybe' && reading.requests === 0 && !isFirst) memory['scrapes'] = [reading.to, 0];
+  const markUsersAsSubtracted = (): void => {
+    if (!isStarting) memory[`${OVERSUBTRACTED_KEY}|${version}`] = [reading.to, 0];
+  };
+  if (scrapes === 'maybe' && reading.requests === 0 && !isFirst) {
+    if (memory['scrapes'] === undefined) markUsersAsSubtracted();
+    memory['scrapes'] = [reading.to, 0];
+  }
   const perScrape = scrapes === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
   const probes = dropDisprovedProbes(expectedProbes, reading, memory, { pod, perScrape });
   let rest = reading;
@@ -153,7 +168,9 @@ const subtractProbesAndScrapes = (
     // per probe, because a larger one means that the app does not count the probe at all.
     // After a pod's first direct scrape it is one per probe, because the allowance for discovery would cost it users.
     const maxBacklog = (isFirst && reading.to - reading.from < MAX_DIRECT_READING_MS ? 1 : 2) * routeProbes.length;
-    memory[key] = [reading.to, Math.min(maxBacklog, Math.max(0, toSubtract - (before - rest.requests)))];
+    const backlog = Math.max(0, toSubtract - (before - rest.requests));
+    if (backlog > maxBacklog && reading.requests === 0) markUsersAsSubtracted();
+    memory[key] = [reading.to, Math.min(maxBacklog, backlog)];
   }
   memory[`probed|${pod}`] = [reading.to, 0];
   if (rest.requests > 0) memory[`served|${pod}`] = [reading.to, 0];
