@@ -75,9 +75,10 @@ const selectShownCounts = (
   };
 };
 
-/** A recheck starts either the step's counts or the evidence again, so the two can cover different parts of a step. */
+/** After a recheck or a late scrape, the step's counts and the evidence can cover different parts of a step. */
 const describePartOfStep = (shown: CountsByVersion, inStep: CountsByVersion, step: number): string => {
-  const surplus = Math.round(shown.canary.requests - inStep.canary.requests);
+  const countSurplus = (version: VersionRole): number => Math.round(shown[version].requests - inStep[version].requests);
+  const surplus = countSurplus('canary') || (inStep.stable.requests > 0 ? countSurplus('stable') : 0);
   if (surplus === 0) return '';
   return surplus > 0 ? ` since step ${step + 1} began` : ' in the analysed part of the step';
 };
