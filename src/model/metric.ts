@@ -12,6 +12,7 @@ import {
   textSchema,
   widenSchemaType,
 } from './schema.ts';
+import type { ShareMeasurement } from './share.ts';
 import { PRESET_FAILURE_CAUSES } from './signals.ts';
 import { metricTimelineSchema } from './timeline.ts';
 
@@ -488,27 +489,6 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
   readonly recent?: RecentReadings | undefined;
   /** The requests from which the reports take the canary's share at the current weight. This field is not saved. */
   readonly shareMeasurement?: ShareMeasurement | undefined;
-}
-
-/** The requests that one scrape target counted for a version between two of its scrapes. */
-export interface PodRequestTally extends Pick<ScrapeReading, 'pod' | 'from' | 'to' | 'requests'> {
-  readonly version: VersionRole;
-}
-
-/** A part of a step in which neither version's number of ready pods changed. */
-export interface SharePeriod {
-  /** Each version's ready pods. Null if the metric's series do not name them, as with a router's metrics. */
-  readonly ready: Readonly<Record<VersionRole, number | null>>;
-  readonly since: Ms;
-  readonly tallies: readonly PodRequestTally[];
-  /** The scrapes during which another pod may have become ready. */
-  readonly unconfirmed: readonly PodRequestTally[];
-}
-
-export interface ShareMeasurement {
-  /** Each version's requests in the earlier periods of the step. */
-  readonly earlier: Readonly<Record<VersionRole, number>>;
-  readonly period: SharePeriod;
 }
 
 /**

@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { LONG_TIMEOUT, waitMs } from './lifecycle.ts';
-import { inShop, type ResultOutput, type Shop } from './shop.ts';
+import { HOLDING_WEIGHT } from './log-lines.ts';
+import { inShop, onFirstMatchingLine, type ResultOutput, type Shop } from './shop.ts';
 
 const PRESET = '- preset: auto';
 
@@ -35,6 +36,50 @@ describe('the observed share while the canary scales up for the next weight', ()
     })();
   });
 });
+
+describe.for([1_000, 3_500, 6_000, 8_500])(
+  'the observed share when the cluster changes %i ms into a step',
+  (afterMs) => {
+    const changeDuringStep = async (
+      shop: Shop,
+      change: () => void,
+    ): Promise<ResultOutput['steps'][number] | undefined> => {
+      shop.traffic.start({ rps: 300, target: 'httproute/checkout' });
+      await waitMs(15_000);
+      const onLine = onFirstMatchingLine(HOLDING_WEIGHT, () => void setTimeout(change, afterMs));
+      const inputs = { weights: '50', interval: '25s', metrics: ERRORS_METRIC, until: '50' };
+      return (await shop.release(inputs, { ...LONG_TIMEOUT, onLine })).result.steps[0];
+    };
+    const options = { prometheus: { scrapeIntervalMs: 1_000 }, isScraped: isDiscovered };
+
+    test(
+      "leaves out the time in which stable's new pods served without being scraped",
+      inShop(options, async (shop) => {
+        const step = await changeDuringStep(shop, () => {
+          const stable = shop.object('Deployment', 'checkout');
+          shop.cluster.apply([{ ...stable, spec: { ...(stable['spec'] as object), replicas: 12 } }]);
+        });
+
+        expect(Math.abs((step?.observedShare ?? 0) - 50)).toBeLessThan(2);
+      }),
+    );
+
+    test(
+      'leaves out the time after another writer took the canary off the route',
+      inShop(options, async (shop) => {
+        const { spec } = shop.object('HTTPRoute', 'checkout');
+        const step = await changeDuringStep(shop, () =>
+          shop.cluster.apply([{ ...shop.object('HTTPRoute', 'checkout'), spec }]),
+        );
+
+        expect(step?.verdict).toBe('failed');
+        // Only a poll that finds the route unchanged confirms the scrapes before it.
+        if (afterMs > 5_000) expect(Math.abs((step?.observedShare ?? 0) - 50)).toBeLessThan(2);
+        else expect(step?.observedShare).toBeNull();
+      }),
+    );
+  },
+);
 
 test(
   'the verdicts show the counts of the steps while the error rate of both versions swings',

@@ -2,9 +2,12 @@
 //
 // A new pod gets requests some seconds before its first scrape, and takes them from the other pods of its version. The
 // share is therefore measured only in periods with a fixed number of ready pods, each of which has been scraped.
+//
+// The cluster is polled only every few seconds. If a poll finds that the pods or the route have changed, the scrapes
+// since the previous poll are discarded.
 
-import type { PodRequestTally, ShareMeasurement, SharePeriod } from '../../model/metric.ts';
 import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
+import type { PodRequestTally, ShareMeasurement, SharePeriod } from '../../model/share.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, type VersionRole } from '../../util/units.ts';
 import type { PollCounts } from './counting.ts';
@@ -56,6 +59,22 @@ const countReadyPods = (observation: Observation, version: VersionRole, firstScr
   return Math.max(ready, Math.min(replicas, firstScrapes.length, ready + newPods));
 };
 
+const listFirstScrapes = (rollout: Rollout, metric: MetricState): Readonly<Record<VersionRole, readonly Ms[]>> => ({
+  canary: listFirstPodScrapeTimes(rollout, metric, 'canary'),
+  stable: listFirstPodScrapeTimes(rollout, metric, 'stable'),
+});
+
+const countReadyPodsByVersion = (
+  observation: Observation,
+  firstScrapes: ReturnType<typeof listFirstScrapes>,
+): SharePeriod['ready'] => ({
+  canary: countReadyPods(observation, 'canary', firstScrapes.canary),
+  stable: countReadyPods(observation, 'stable', firstScrapes.stable),
+});
+
+const hasClusterChanged = (period: SharePeriod, observation: Observation, ready: SharePeriod['ready']): boolean =>
+  !observation.asWanted || VERSIONS.some((version) => (period.ready[version] ?? ready[version]) !== ready[version]);
+
 /** Adds one poll's scrapes to the measurement. A version's entry is null if the poll had no usable data for it. */
 export const updateShareMeasurement = (
   rollout: Rollout,
@@ -64,20 +83,13 @@ export const updateShareMeasurement = (
 ): MetricState => {
   const { observation, stage } = rollout;
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
-  const firstScrapes = {
-    canary: listFirstPodScrapeTimes(rollout, metric, 'canary'),
-    stable: listFirstPodScrapeTimes(rollout, metric, 'stable'),
-  };
-  const ready = {
-    canary: countReadyPods(observation, 'canary', firstScrapes.canary),
-    stable: countReadyPods(observation, 'stable', firstScrapes.stable),
-  };
+  const firstScrapes = listFirstScrapes(rollout, metric);
+  const ready = countReadyPodsByVersion(observation, firstScrapes);
   const before = metric.shareMeasurement;
   let earlier = before?.earlier ?? NO_REQUESTS;
   let period = before?.period ?? { ready, since: stage.verifiedAt, tallies: [], unconfirmed: [] };
-  const havePodsChanged = VERSIONS.some((version) => (period.ready[version] ?? ready[version]) !== ready[version]);
   const areRequestsLost = VERSIONS.some((version) => polls[version]?.gap === 'lost');
-  if (havePodsChanged || areRequestsLost || stage.verifiedAt > period.since) {
+  if (hasClusterChanged(period, observation, ready) || areRequestsLost || stage.verifiedAt > period.since) {
     if (!areRequestsLost) earlier = sumMeasuredRequests({ earlier, period });
     const since = Math.max(observation.at, stage.verifiedAt, ...firstScrapes.canary, ...firstScrapes.stable);
     period = { ready, since, tallies: [], unconfirmed: [] };
@@ -92,18 +104,35 @@ export const updateShareMeasurement = (
         scrapes.push({ version, pod, from, to, requests });
     }
   }
-  // While a pod is starting, only the next poll of the cluster shows whether it was ready during a scrape.
-  const isPodStarting = VERSIONS.some(
-    (version) => (ready[version] ?? Infinity) < (observation[version]?.replicas ?? 0),
-  );
-  const isConfirmed = ({ to }: PodRequestTally): boolean => !isPodStarting || to <= observation.at;
+  const isConfirmed = ({ to }: PodRequestTally): boolean => to <= observation.at;
   const tallies = mergeTalliesByPod([...period.tallies, ...scrapes.filter(isConfirmed)]);
   const unconfirmed = scrapes.filter((scrape) => !isConfirmed(scrape));
   return { ...metric, shareMeasurement: { earlier, period: { ready, since: period.since, tallies, unconfirmed } } };
 };
 
+/** True if the last poll found a change, or a pod that is starting and may have become ready since. */
+const mayClusterHaveChanged = (rollout: Rollout, metric: MetricState, period: SharePeriod): boolean => {
+  const { observation } = rollout;
+  if (observation === null) return true;
+  const ready = countReadyPodsByVersion(observation, listFirstScrapes(rollout, metric));
+  const isPodStarting = VERSIONS.some(
+    (version) => (ready[version] ?? Infinity) < (observation[version]?.replicas ?? 0),
+  );
+  return isPodStarting || hasClusterChanged(period, observation, ready);
+};
+
+const toCanaryShare = ({ canary, stable }: ShareMeasurement['earlier']): BasisPoints | null =>
+  canary + stable === 0 ? null : Math.round((ALL_TRAFFIC * canary) / (canary + stable));
+
 /** Returns the canary's share of the requests at the current weight, or null if no period could be measured. */
-export const computeMeasuredShare = ({ shareMeasurement }: MetricState): BasisPoints | null => {
-  const { canary, stable } = shareMeasurement === undefined ? NO_REQUESTS : sumMeasuredRequests(shareMeasurement);
-  return canary + stable === 0 ? null : Math.round((ALL_TRAFFIC * canary) / (canary + stable));
+export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
+  if (metric.shareMeasurement === undefined) return null;
+  const { earlier, period } = metric.shareMeasurement;
+  // A step does not wait for another poll, so its last scrapes count unless something speaks against them.
+  const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.unconfirmed;
+  const tallies = mergeTalliesByPod([...period.tallies, ...latest]);
+  return (
+    toCanaryShare(sumMeasuredRequests({ earlier, period: { ...period, tallies } })) ??
+    toCanaryShare(sumMeasuredRequests(metric.shareMeasurement))
+  );
 };

@@ -38,7 +38,7 @@ const computeCanaryShareOfRequestRate = ({ share, shareMs }: MetricState): numbe
 /** Returns the share that the reports show, or null if it could not be measured at the current weight. */
 export const computeObservedShare = (rollout: Rollout): BasisPoints | null => {
   const state = findTrafficShareMetric(rollout);
-  return state === undefined ? null : computeMeasuredShare(state);
+  return state === undefined ? null : computeMeasuredShare(rollout, state);
 };
 
 /** Estimates the share from all scrapes at the current weight, even if they miss some pods. It only checks the weight. */

@@ -23,13 +23,14 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
   // users' traffic.
   const isMirrored = rollout.traffic.wanted.mirror > 0;
   const isSeenInMetrics = !isMirrored && record.verifiedAt !== null && estimateTrafficShare(rollout) !== null;
+  // After a resume or a recheck, a step keeps its earlier share until it has measured a new one.
+  const earlierShare = rollout.stage.verifiedAt === record.verifiedAt ? null : record.observedShare;
   const updatedRecord: StepRecord = {
     ...record,
     verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
     heldMs: hasStageFlag(rollout.stage, 'holdsStep') ? rollout.stage.heldMs : record.heldMs,
     verification: isSeenInMetrics ? 'V3' : getStepVerificationLevel(rollout, record),
-    // A resumed step keeps the earlier job's share until it has measured its own.
-    observedShare: isMirrored ? null : (computeObservedShare(rollout) ?? record.observedShare),
+    observedShare: isMirrored ? null : (computeObservedShare(rollout) ?? earlierShare),
     verdict,
     endedAt: verdict === 'running' ? null : now,
     metrics: [...rollout.metrics.map((metric) => toStepMetric(rollout, metric)), ...listLogsStepMetrics(rollout)],
