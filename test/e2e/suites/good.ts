@@ -11,7 +11,7 @@ import {
   runActionOnStack,
   runActionWatchingWeights,
 } from '../harness/case.ts';
-import { getArrayAtPath, getNumberAtPath, getStringAtPath } from '../harness/json.ts';
+import { getArrayAtPath, getNumberAtPath } from '../harness/json.ts';
 import { buildAppDeployment, buildAppHttpRoute, buildHttpService, buildImageRef } from '../harness/objects.ts';
 import { createAccountWithPermissions, parsePrintedPermissions } from '../harness/roles.ts';
 import { buildShortReleaseInputs, HTTP_METRICS, type SuiteContext } from '../harness/shop.ts';
@@ -20,6 +20,7 @@ import type { WeightSpan } from '../harness/weight-watch.ts';
 import { buildPresetMetricsInput, expectTraefikPresetResults } from './presets.ts';
 
 const WEIGHTS = [5, 20, 50] as const;
+const LONG_STEP = { weight: 20, interval: '62s' } as const;
 /** The budget for API requests during a step, from docs/decisions/rollout.md. */
 const MAX_API_REQUESTS_PER_MINUTE = 60;
 
@@ -37,21 +38,12 @@ const grantPlannedRole = async (
 };
 
 /**
- * Counts API requests only while a weight is held, from a second after its write until the step's verdict. Later
- * requests prepare the next step.
+ * Counts the API requests in one whole minute of the long step, from a second after its weight was written. Polls,
+ * saves and Lease renewals are seconds apart, so a shorter step can hold all of them or none.
  */
-const computeApiRequestsPerMinute = (
-  events: readonly AuditEvent[],
-  held: readonly WeightSpan[],
-  { result }: ActionRun,
-): number => {
-  const spans = getArrayAtPath(result, 'steps').map((step) => {
-    const from =
-      held.find(({ weight }) => Math.abs(weight - getNumberAtPath(step, 'weight') / 100) < 0.0005)?.from ?? 0;
-    return { from: from + 1000, to: Date.parse(getStringAtPath(step, 'endedAt')) };
-  });
-  const eventsInSteps = events.filter(({ at }) => spans.some(({ from, to }) => at >= from && at < to));
-  return Math.round((eventsInSteps.length * 60_000) / spans.reduce((sum, { from, to }) => sum + to - from, 0));
+const countApiRequestsInOneMinute = (events: readonly AuditEvent[], held: readonly WeightSpan[]): number => {
+  const from = (held.find(({ weight }) => Math.abs(weight - LONG_STEP.weight / 100) < 0.0005)?.from ?? 0) + 1_000;
+  return events.filter(({ at }) => at >= from && at < from + 60_000).length;
 };
 
 /** Asserts that no RBAC permission was missing, and that the steps stayed within the API request budget. */
@@ -59,7 +51,6 @@ const expectApiRequestsWithinBudget = (
   { claims, stack }: SuiteContext,
   user: string,
   held: readonly WeightSpan[],
-  run: ActionRun,
 ): void => {
   const events = readAuditEvents(stack.auditLog, user);
   const forbiddenRequests = events.filter(({ status }) => status === 403).map(({ verb, uri }) => `${verb} ${uri}`);
@@ -68,10 +59,10 @@ const expectApiRequestsWithinBudget = (
     forbiddenRequests.length === 0 && events.length > 0,
     forbiddenRequests,
   );
-  const rate = computeApiRequestsPerMinute(events, held, run);
+  const rate = countApiRequestsInOneMinute(events, held);
   claims.claim(
     `at most ${MAX_API_REQUESTS_PER_MINUTE} API requests a minute during a step`,
-    rate <= MAX_API_REQUESTS_PER_MINUTE,
+    rate > 0 && rate <= MAX_API_REQUESTS_PER_MINUTE,
     rate,
   );
 };
@@ -97,10 +88,11 @@ const runGoodRelease = async (context: SuiteContext, namespace: string): Promise
   const image = buildImageRef('checkout', '2.0');
 
   const opened = await openCase(context, { namespace, objects, rps: 200 });
+  const { weights: _weights, interval, ...shortInputs } = buildShortReleaseInputs(opened.shop, image, 'checkout');
   const inputs = {
-    ...buildShortReleaseInputs(opened.shop, image, 'checkout'),
+    ...shortInputs,
     metrics: `${HTTP_METRICS}${buildPresetMetricsInput('traefik')}`,
-    weights: WEIGHTS.join(', '),
+    steps: JSON.stringify(WEIGHTS.map((weight) => (weight === LONG_STEP.weight ? LONG_STEP : { weight, interval }))),
     route: 'httproute/checkout',
   };
   const shop = await grantPlannedRole(context, opened, inputs);
@@ -128,7 +120,7 @@ const runGoodRelease = async (context: SuiteContext, namespace: string): Promise
     WEIGHTS.map((weight) => weight / 100),
   );
   expectTrueObservedShares(context, run);
-  expectApiRequestsWithinBudget(context, shop.user, held, run);
+  expectApiRequestsWithinBudget(context, shop.user, held);
   expectTraefikPresetResults(context, run, opened.traffic.answers);
   await expectStablePromoted(context, opened, 'checkout', image);
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
