@@ -121,8 +121,6 @@ export const withoutEvidence = (metric: MetricState): MetricState => ({
 export const getVersionUnderTest = (rollout: Rollout): VersionRole =>
   rollout.phase === 'promoting' && rollout.committedAt !== null ? 'stable' : 'canary';
 
-export const getOtherVersion = (version: VersionRole): VersionRole => (version === 'stable' ? 'canary' : 'stable');
-
 /**
  * Missing data can arrive with any scrape, so it is polled again after half a scrape interval, limited to between 0.5s
  * and 2s.

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import {
   buildConfigMapManifest,
+  buildDeploymentManifest,
   buildHookJobManifest,
   buildManifest,
   buildRoutedService,
@@ -76,6 +77,22 @@ test('a Helm rollback deletes the access that new hooks gave, and restores a hoo
     expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
     expect(team.cluster.get('v1', 'Secret', 'shop', 'keys')?.['data']).toEqual({ KEY: btoa('second') });
     expect(listObjectNames(team, RBAC, 'RoleBinding')).toEqual(['wide']);
+  });
+});
+
+test('a Helm rollback that halts on a worker has deleted the access that new hooks gave', () => {
+  const buildApp = (tag: string) => [
+    ...buildRoutedService('web', tag),
+    buildDeploymentManifest('worker', tag, { container: { image: `registry.example/worker:${tag}` } }),
+  ];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+    await team.deploy([buildRole('wide', ['secrets'], HOOK), buildBinding('wide', HOOK), ...buildApp('2')]);
+    expect(listObjectNames(team, RBAC, 'RoleBinding')).toEqual(['wide']);
+    team.cluster.goneImages.add('registry.example/worker:1');
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'halted', 'release-incomplete', 1);
+
+    expect([...listObjectNames(team, RBAC, 'Role'), ...listObjectNames(team, RBAC, 'RoleBinding')]).toEqual([]);
   });
 });
 

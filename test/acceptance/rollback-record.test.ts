@@ -200,7 +200,7 @@ test('a Helm rollback whose record was deleted returns to the revision, and warn
     const rollback = await rollBack(team);
 
     expectStatus(rollback, 'promoted', 'completed', 0);
-    expectFinding(rollback, 'rollback-incomplete', 'warning', 'revision 1');
+    expectFinding(rollback, 'rollback-incomplete', 'warning', 'hand edits');
     expect(team.readTags('web', 'worker')).toEqual(['1', '1']);
   }));
 

@@ -7,7 +7,8 @@ import type { VersionRole } from '../../util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';
 import { estimateReferenceDispersion } from '../service/overdispersion.ts';
-import { countRequestsSinceStep } from './counted-requests.ts';
+import { formatVersionName, getOtherVersion } from '../versions.ts';
+import { describePartOfStep, selectShownCounts } from './counted-requests.ts';
 import {
   computeEvidenceScore,
   computeFailureRatio,
@@ -20,7 +21,6 @@ import {
 import type { AnalysisContext, ScoredMetric } from './scored-metric.ts';
 import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency, RELEVANT_SLOWDOWN } from './slowdown.ts';
 
-const getOtherVersion = (version: VersionRole): VersionRole => (version === 'stable' ? 'canary' : 'stable');
 const CAPITALISED_VERSION_NAMES: Readonly<Record<VersionRole, string>> = { canary: 'The canary', stable: 'Stable' };
 
 /** Formats an evidence score, such as `5.5`, `31`, `1,200` or `over a million`. */
@@ -39,49 +39,6 @@ const formatFailureRate = ({ requests, failures }: RequestCounts): string =>
 /** Formats both versions' failure rates, such as `canary 2.7% (4/150), stable 0% (0/3,238)`. */
 export const formatFailureRates = ({ canary, stable }: CountsByVersion): string =>
   `canary ${formatFailureRate(canary)}, stable ${formatFailureRate(stable)}`;
-
-/** Both versions' counted requests, with a phrase for the part of the rollout that they cover. */
-interface ShownCounts {
-  readonly counts: CountsByVersion;
-  readonly period: string;
-}
-
-/** Selects a test's requests from the step at which `start` began, or else all that belong to its evidence. */
-const selectShownCounts = (
-  stream: EvidenceStream,
-  start: EvidenceStart | null,
-  context: AnalysisContext,
-): ShownCounts => {
-  const { subject, step = 0, fullLoadStep, judgement } = context;
-  const warmUpNote =
-    judgement.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(judgement.ignoreFirstMs)}` : '';
-  const [firstStart] = stream.evidence.starts;
-  const firstStep = Math.min(firstStart?.step ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
-  const sinceStep = start === null || start === firstStart ? firstStep : start.step;
-  const counts = countRequestsSinceStep(stream, sinceStep);
-  if (counts === null) return { counts: stream.total, period: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
-
-  let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
-  if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
-  if (subject === 'stable') period = '';
-  if (sinceStep > firstStep && (subject === 'stable' || sinceStep === fullLoadStep))
-    period = ` since ${formatVersionName(subject)} took all traffic`;
-  const other = getOtherVersion(subject);
-  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, period: `${period}${warmUpNote}` };
-  const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? stream.total;
-  return {
-    counts: { ...counts, [other]: earlierCounts[other] },
-    period: `${period}${warmUpNote} (${other} measured earlier)`,
-  };
-};
-
-/** After a recheck or a late scrape, the step's counts and the evidence can cover different parts of a step. */
-const describePartOfStep = (shown: CountsByVersion, inStep: CountsByVersion, step: number): string => {
-  const countSurplus = (version: VersionRole): number => Math.round(shown[version].requests - inStep[version].requests);
-  const surplus = countSurplus('canary') || (inStep.stable.requests > 0 ? countSurplus('stable') : 0);
-  if (surplus === 0) return '';
-  return surplus > 0 ? ` since step ${step + 1} began` : ' in the analysed part of the step';
-};
 
 export const OTHER_BUCKETS_NOTE = 'the new version has other histogram buckets, so its rate is a lower bound';
 
@@ -430,8 +387,6 @@ const isClearlyBetterThanOtherVersion = ({ subject, reference }: Pick<Evidence, 
   subject.requests > 0 &&
   (2 * subject.failures) / subject.requests <= reference.failures / reference.requests &&
   (subject.requests * reference.failures) / reference.requests >= 10;
-
-const formatVersionName = (version: 'stable' | 'canary'): string => (version === 'canary' ? 'the canary' : 'stable');
 
 interface RequestCountInput {
   readonly spec: Pick<MetricSpec, 'kind'>;

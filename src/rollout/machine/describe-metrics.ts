@@ -48,7 +48,8 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
   const rates: string[] = [];
   for (const version of versions) {
     const { requests, failures } = state.step[version];
-    if (requests > 0) rates.push(`${version} ${formatRate(failures, requests)}${slowSuffix}`);
+    const atLeast = state.hasOtherBuckets && version === state.subject ? 'at least ' : '';
+    if (requests > 0) rates.push(`${version} ${atLeast}${formatRate(failures, requests)}${slowSuffix}`);
     else if (isVersionRouted(rollout, version)) rates.push(`${version} ${missingText}`);
   }
   return rates.join(', ');

@@ -16,7 +16,6 @@ import { excludeEarlierCanarySamples } from '../../analysis/counting/earlier-can
 import { withoutOtherVersionPods } from '../../analysis/counting/pod-filter.ts';
 import {
   describeUnusableSample,
-  getOtherVersion,
   getVersionUnderTest,
   markMetricWithoutData,
   type SampleLookup,
@@ -31,6 +30,7 @@ import {
   explainBreachCausedByOldVersion,
 } from '../../analysis/thresholds/threshold.ts';
 import { addMeasurementToTimeline } from '../../analysis/timeline.ts';
+import { getOtherVersion } from '../../analysis/versions.ts';
 import { isCountingMatchedUserTraffic } from '../../model/cohort.ts';
 import type { MeasuredSpec, MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';

@@ -1,10 +1,11 @@
-import { getOtherVersion, getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import {
   computeFirstQueryDelay,
   findScrapeRequirement,
   type HoldStep,
   type ScrapeRequirement,
 } from '../../analysis/thresholds/query-windows.ts';
+import { getOtherVersion } from '../../analysis/versions.ts';
 import { getFirstFullTimeBucketEnd } from '../../model/buckets.ts';
 import type { MeasuredSpec, MetricSpec } from '../../model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';

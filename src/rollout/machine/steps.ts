@@ -1,6 +1,7 @@
 import { addRequestCounts, computeFailureRatio, sanitiseCounts } from '../../analysis/comparison/evidence.ts';
 import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency } from '../../analysis/comparison/slowdown.ts';
-import { getOtherVersion, getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { getOtherVersion } from '../../analysis/versions.ts';
 import type { CountsByVersion } from '../../model/metric.ts';
 import type { MetricState, RequestCounts, Rollout, StepMetric, StepRecord } from '../../model/rollout.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';

@@ -194,8 +194,8 @@ export const loadHelmRollback = async (
   if (record !== null && entries.value === null)
     warnings.push(
       buildRollbackIncompleteFinding(
-        `restore what ran apart from revision ${revision}, because its record was deleted or changed`,
-        'Repeat any hand edit or `image` release from before the last release',
+        'restore hand edits or `image` releases, because the rollback record was deleted or changed',
+        `It returns to Helm revision ${revision}. Repeat any change that was made on top of that revision`,
       ),
     );
   const dataRefs = objects.value.flatMap((object, index) => {

@@ -8,7 +8,8 @@ import {
   getMetricCalibration,
   type MetricInput,
 } from '../../../src/analysis/comparison/verdict.ts';
-import { createSequentialTestState, getOtherVersion } from '../../../src/analysis/metric-state.ts';
+import { createSequentialTestState } from '../../../src/analysis/metric-state.ts';
+import { getOtherVersion } from '../../../src/analysis/versions.ts';
 import type { LatencySpec } from '../../../src/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/model/rollout.ts';
