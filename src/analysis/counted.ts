@@ -342,6 +342,8 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   ...(metric.subject === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
   ...(pollCounts.dropped.length > 0 && { isPartial: true }),
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasSubtractedUsers: true }),
+  ...(version === 'canary' &&
+    pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),
   ...(version === 'canary' && { failuresByPod: mergeFailuresByPod(metric.failuresByPod, pollCounts.failuresByPod) }),
   ...(version === 'canary' && pollCounts.scrapedUntil !== null && { scrapedUntil: pollCounts.scrapedUntil }),
 });

@@ -423,8 +423,10 @@ export const metricStateSchema = z.object({
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
   isPartial: flagSchema,
-  /** True if requests of the canary's users were subtracted as probes or scrapes, which the app does not count. */
+  /** True if the app turned out not to count probes or scrapes, after the canary's user requests were taken for them. */
   hasSubtractedUsers: flagSchema,
+  /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
+  assumedScrapes: z.number().nonnegative().exactOptional(),
   /** True if the new version lacks one of the latency bounds, so that some of its slow requests are not counted. */
   hasOtherBuckets: flagSchema,
   /**

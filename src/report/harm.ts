@@ -11,6 +11,9 @@ import { formatCount } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
 
+/** A total is shown as exact if no more than this share of it is in doubt. */
+const NEGLIGIBLE_SHARE = 0.01;
+
 export interface CanaryHarm {
   readonly requests: number;
   readonly failures: number;
@@ -68,6 +71,7 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   findDelayedErrorCountProvider(rollout.plan) !== null ||
   metric.isPartial === true ||
   metric.hasSubtractedUsers === true ||
+  (metric.assumedScrapes ?? 0) > NEGLIGIBLE_SHARE * metric.total.canary.requests ||
   hasUncountedCanaryGap(metric) ||
   // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.
   rollout.reason?.code === 'lock-lost' ||

@@ -86,9 +86,7 @@ describe(`the impact counts each request once (SEED=${SEED})`, () => {
           const { requests, failures } = countCanaryRequests(shop);
           const harm = readHarm(run);
           expect(harm?.canaryFailures, run.stdout).toBe(failures);
-          // Direct scrapes are too frequent to show that the app does not count those of Prometheus.
-          if (metrics === ERRORS_METRIC || !isDirect)
-            expect(harm?.isLowerBound === true).toBe(harm?.canaryRequests !== requests);
+          expect(harm?.isLowerBound === true).toBe(harm?.canaryRequests !== requests);
           // A preset subtracts one success for each scrape of a pod, in case the app counts scrapes as requests.
           const minRequests = metrics === ERRORS_METRIC ? requests : 0.85 * requests;
           expect(harm?.canaryRequests).toBeGreaterThanOrEqual(minRequests);

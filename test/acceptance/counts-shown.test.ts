@@ -103,3 +103,18 @@ test(
     expect(shownCounts).toEqual([`${failures?.canary}/${requests?.canary}`, `${failures?.stable}/${requests?.stable}`]);
   }),
 );
+
+test.for([
+  { rps: 2, inputs: { weights: '20, 50' }, status: 'promoted' },
+  { rps: 10, inputs: { weights: '20', until: '20' }, status: 'paused' },
+])('the impact says "at least" if users of a release that is $status may have been taken for scrapes', (setup) =>
+  inShop({ prometheus: { scrapeIntervalMs: 15_000 } }, async (shop) => {
+    shop.traffic.start({ rps: setup.rps, target: 'httproute/checkout' });
+    await waitMs(120_000);
+    const { result } = await shop.release({ ...setup.inputs, interval: '90s', metrics: PRESET }, LONG_TIMEOUT);
+
+    const sent = shop.traffic.records.filter(({ pod }) => pod?.includes('-canary-')).length;
+    expect(result).toMatchObject({ status: setup.status, harm: { isLowerBound: true } });
+    expect(result.harm.canaryRequests).toBeLessThan(sent);
+  })(),
+);

@@ -47,6 +47,8 @@ export interface PollCounts extends Pick<MetricState, 'countedAhead'> {
    */
   readonly step: RequestCounts;
   readonly all: RequestCounts;
+  /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
+  readonly assumedScrapes: number;
   /** The number of pods that are currently being scraped. */
   readonly pods: number;
   /** The time up to which every current pod has been scraped. Null if there are no pods. */
@@ -128,7 +130,11 @@ export const countVersionRequests = (
     ...load,
     isHistogram: kind === 'buckets',
   });
-  const { readings, cursors } = withoutProbeRequests(userTraffic.readings, userTraffic.cursors, options);
+  const { readings, cursors, assumedScrapes } = withoutProbeRequests(
+    userTraffic.readings,
+    userTraffic.cursors,
+    options,
+  );
   const totalCounts = sumScrapedRequestsAndFailures(readings);
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
@@ -148,6 +154,7 @@ export const countVersionRequests = (
     step: sumScrapedRequestsAndFailures(readings.filter(({ to }) => to > stepSince)),
     all:
       signals === undefined && generated === undefined ? addRequestCounts(totalCounts, firstScrapeCounts) : totalCounts,
+    assumedScrapes,
     pods: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
     gap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {

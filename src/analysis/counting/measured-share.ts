@@ -75,7 +75,7 @@ const countReadyPodsByVersion = (
 const hasClusterChanged = (period: SharePeriod, observation: Observation, ready: SharePeriod['ready']): boolean =>
   !observation.asWanted || VERSIONS.some((version) => (period.ready[version] ?? ready[version]) !== ready[version]);
 
-/** Adds one poll's scrapes to the measurement. A version's entry is null if the poll had no usable data for it. */
+/** Adds one query's scrapes to the measurement. A version's entry is null if the query had no usable data for it. */
 export const updateShareMeasurement = (
   rollout: Rollout,
   metric: MetricState,
@@ -128,7 +128,7 @@ const toCanaryShare = ({ canary, stable }: ShareMeasurement['earlier']): BasisPo
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
   if (metric.shareMeasurement === undefined) return null;
   const { earlier, period } = metric.shareMeasurement;
-  // A step does not wait for another poll, so its last scrapes count unless something speaks against them.
+  // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
   const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.unconfirmed;
   const tallies = mergeTalliesByPod([...period.tallies, ...latest]);
   return (

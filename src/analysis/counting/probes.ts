@@ -91,8 +91,8 @@ type PollMemory = Record<string, Cursors[string]>;
 const OVERSUBTRACTED_KEY = 'oversubtracted';
 
 /**
- * True if an idle pod counted fewer probes or scrapes than were expected. While it had users, their requests were
- * subtracted instead.
+ * True if an idle pod counted fewer probes or scrapes than were expected. User requests were then subtracted in their
+ * place.
  */
 export const wereUsersSubtracted = (cursors: Cursors, version: VersionRole): boolean =>
   cursors[`${OVERSUBTRACTED_KEY}|${version}`] !== undefined;
@@ -129,11 +129,11 @@ const subtractProbesAndScrapes = (
   const isFirst = memory[`probed|${pod}`] === undefined;
   const isStarting = memory[`served|${pod}`] === undefined;
   const ms = reading.to - reading.from + (isFirst ? TARGET_DISCOVERY_MS : 0);
-  // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
-  // without any proves that this app does not count them.
   const markUsersAsSubtracted = (): void => {
     if (!isStarting) memory[`${OVERSUBTRACTED_KEY}|${version}`] = [reading.to, 0];
   };
+  // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
+  // without any proves that this app does not count them.
   if (scrapes === 'maybe' && reading.requests === 0 && !isFirst) {
     if (memory['scrapes'] === undefined) markUsersAsSubtracted();
     memory['scrapes'] = [reading.to, 0];
@@ -209,6 +209,12 @@ const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
   return { ...signals, scrapes: direct.scrapes, probes: [...probes, scrape] };
 };
 
+/** Counts the requests that are subtracted as Prometheus's scrapes, although the app may not count its scrapes. */
+const countAssumedScrapes = (reading: ScrapeReading, memory: PollMemory, { scrapes, direct }: Signals): number => {
+  if (scrapes !== 'maybe' || memory['scrapes'] !== undefined || reading.requests === 0) return 0;
+  return direct === undefined ? 1 : (reading.to - reading.from) / direct.prometheusMs;
+};
+
 /**
  * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
  * requests remain.
@@ -217,13 +223,16 @@ export const withoutProbeRequests = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
   { arm, signals, checks }: ProbeOptions,
-): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
-  if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null) return { readings, cursors };
+): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors; readonly assumedScrapes: number } => {
+  let assumedScrapes = 0;
+  if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
+    return { readings, cursors, assumedScrapes };
   const memory: PollMemory = { ...cursors };
   const periodicSignals = withPrometheusScrapeAsProbe(signals);
   const userReadings = readings.map((reading) => {
+    assumedScrapes += countAssumedScrapes(reading, memory, signals);
     const rest = subtractProbesAndScrapes(reading, memory, arm, periodicSignals);
     return checks === undefined ? rest : subtractSmokeTestRequests(rest, memory, checks, signals);
   });
-  return { readings: userReadings, cursors: memory };
+  return { readings: userReadings, cursors: memory, assumedScrapes };
 };
