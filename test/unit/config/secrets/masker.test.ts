@@ -192,3 +192,12 @@ test("masks a connection string's password in pod logs, but not the chart's othe
 
   expect(secrets.hide('login with tuesday-walrus at db.shop.svc failed')).toBe('login with *** at db.shop.svc failed');
 });
+
+test("leaves the plain settings in a Secret's file visible, even if their keys resemble a credential's", () => {
+  const secrets = createSecretMasker();
+  const config = 'ROUTING_KEY=error\ncache_key: requests\nPASSWORD_RESET_TTL=3600\nPASSWORD_RESET_URL=/checkout/reset';
+  secrets.addObjects([buildSecret({ config })]);
+
+  const text = 'error rate on /checkout/reset: 12 of 3600 requests';
+  expect(secrets.hide(text)).toBe(text);
+});
