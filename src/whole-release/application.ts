@@ -11,6 +11,7 @@ import type { Cluster } from '../ports/cluster.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
 import {
   loadHelmChart,
+  readAllHooks,
   readRollbackHooks,
   readUpgradeHooks,
   rerenderChartAndDetectGeneratedValues,
@@ -49,6 +50,8 @@ export interface InstalledRevision {
   readonly configHooks: readonly KubeObject[];
   /** All upgrade hooks of this revision that stay in the cluster, except for Jobs and Pods. */
   readonly lastingHooks: readonly KubeObject[];
+  /** The same for the hooks of any event, such as `pre-install`. */
+  readonly allLastingHooks: readonly KubeObject[];
 }
 
 export interface Application {
@@ -207,6 +210,7 @@ export const createApplication = ({
       ...{ release: release.value, objects: objects.value, rollbackHooks },
       configHooks: listConfigHooks(hooks),
       lastingHooks: listLastingHooks(hooks.map((hook) => ({ ...hook, when: 'before' }))),
+      allLastingHooks: listLastingHooks(await readAllHooks(reader, release.value)),
     };
     revisions.set(number, installedRevision);
     return ok(installedRevision);

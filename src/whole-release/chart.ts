@@ -74,16 +74,21 @@ export const readUpgradeHooks = async (
   return hooks.ok ? hooks.value : [];
 };
 
-/** A rollback hook that cannot be parsed is skipped here, because Helm reports it when it runs the hook. */
-export const readRollbackHooks = async (
+/** Reads the hooks of all events, and skips those that cannot be parsed. */
+export const readAllHooks = async (
   reader: SourceReader,
   { hooks }: HelmRelease,
-): Promise<readonly KubeObject[]> => {
-  const rollbackHooks = hooks.filter(({ events }) =>
+): Promise<readonly SourceMigration[]> => {
+  const parsed = await Promise.all(hooks.map((hook) => parseHelmHook(reader, hook, 'before')));
+  return parsed.flatMap((result) => (result.ok ? result.value : []));
+};
+
+/** A rollback hook that cannot be parsed is skipped here, because Helm reports it when it runs the hook. */
+export const readRollbackHooks = async (reader: SourceReader, release: HelmRelease): Promise<readonly KubeObject[]> => {
+  const hooks = release.hooks.filter(({ events }) =>
     asArray(events).some((event) => String(event).endsWith('-rollback')),
   );
-  const parsed = await Promise.all(rollbackHooks.map((hook) => parseHelmHook(reader, hook, 'before')));
-  return parsed.flatMap((result) => (result.ok ? result.value.map(({ object }) => object) : []));
+  return (await readAllHooks(reader, { ...release, hooks })).map(({ object }) => object);
 };
 
 /**

@@ -96,10 +96,10 @@ test('a Helm rollback that halts on a worker has deleted the access that new hoo
   });
 });
 
-test('a Helm rollback keeps an earlier install hook, and what a Job wrote to a hook, even without a record', () => {
+test('a Helm rollback restores an earlier install hook, and keeps what a Job wrote to a hook, even without a record', () => {
   const buildApp = (tag: string, roleHook: object) => [
     buildManifest('v1', 'Secret', 'certs', {}, { ...HOOK, labels: { chart: tag } }),
-    buildRole('setup', ['pods'], roleHook),
+    buildRole('setup', [tag === '1' ? 'pods' : 'secrets'], roleHook),
     ...buildRoutedService('web', tag),
   ];
   const installed = buildApp('1', { annotations: { 'helm.sh/hook': 'pre-install' } });
@@ -113,7 +113,7 @@ test('a Helm rollback keeps an earlier install hook, and what a Job wrote to a h
     expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
 
     expect(readCerts()).toMatchObject({ data: { CERT: btoa('made-up') }, metadata: { labels: { chart: '1' } } });
-    expect(listObjectNames(team, RBAC, 'Role')).toEqual(['setup']);
+    expect(readRules(team, 'setup')).toEqual(buildRules('pods'));
   });
 });
 
@@ -159,6 +159,40 @@ test('a Helm rollback restores a former install hook, and leaves a rotated key i
       expect(readRules(team, 'setup')).toEqual(buildRules('pods'));
     },
   );
+});
+
+test("a Helm rollback deletes a hook that the earlier chart's policy had deleted after the install", () => {
+  const annotations = { 'helm.sh/hook': 'pre-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' };
+  const installed = [buildRole('setup', ['pods'], { annotations }), ...buildRoutedService('web', '1')];
+  return inTeam({ tool: 'helm', inputs: WEB, installed }, async (team) => {
+    team.cluster.delete(RBAC, 'Role', 'shop', 'setup');
+    await team.deploy([buildRole('setup', ['secrets'], HOOK), ...buildRoutedService('web', '2')]);
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+
+    expect(listObjectNames(team, RBAC, 'Role')).toEqual([]);
+  });
+});
+
+test("a kept hook that stable reads keeps another writer's key through a promotion and a rollback", () => {
+  const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
+  const buildApp = (tag: string) => [
+    buildManifest('v1', 'Secret', 'certs', { data: { LEVEL: btoa(tag) } }, kept),
+    ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'certs' } }] } }),
+  ];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+    const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+    const writeCert = (value: string) =>
+      editObject(team, readCerts(), (secret) => Object.assign(secret['data'] as object, { CERT: btoa(value) }));
+    writeCert('old');
+    await team.deploy(buildApp('2'));
+    expect(readCerts()['data']).toEqual({ LEVEL: btoa('2'), CERT: btoa('old') });
+    writeCert('rotated');
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+
+    expect(readCerts()['data']).toEqual({ LEVEL: btoa('1'), CERT: btoa('rotated') });
+  });
 });
 
 test('a promotion leaves no marks on hooks, so a later rejection finds them as the chart wrote them', () =>

@@ -56,17 +56,26 @@ const listAddedHooks = ({ namespace, target, current }: HookRollback): readonly 
     (hook) => ![...target.lastingHooks, ...target.objects].some((other) => isSameKubeObject(namespace, hook, other)),
   );
 
-/** An added hook may be older than the release, for example as an install hook. */
-const didExistBefore = ({ namespace, target, entries }: HookRollback, hook: KubeObject): boolean =>
-  target.release.hooks.some(({ kind, name }) => kind === hook.kind && name === hook.metadata.name) ||
-  entries.some(({ before }) => before !== null && isSameKubeObject(namespace, hook, before));
+/**
+ * Returns the earlier manifest of an added hook, or null if the release created it. It may be older than the release,
+ * for example as an install hook. The record knows that better than the chart does.
+ */
+const findEarlierManifest = ({ namespace, target, entries }: HookRollback, hook: KubeObject): KubeObject | null => {
+  const manifest = target.allLastingHooks.find((other) => isSameKubeObject(namespace, hook, other));
+  const entry = entries.find(({ ref }) => isSameKubeObject(namespace, hook, { ...ref, metadata: ref }));
+  if (entry === undefined) return manifest ?? null;
+  return entry.before === null ? null : (manifest ?? hook);
+};
 
 /** Returns the lasting hooks that the earlier version had, with the content that they had before the release. */
 export const restoreRevisionHooks = async (
   rollback: HookRollback,
 ): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
   const { application, namespace, target, current, entries } = rollback;
-  const hooks = [...target.lastingHooks, ...listAddedHooks(rollback).filter((hook) => didExistBefore(rollback, hook))];
+  const hooks = [
+    ...target.lastingHooks,
+    ...listAddedHooks(rollback).flatMap((hook) => findEarlierManifest(rollback, hook) ?? []),
+  ];
   const { cluster } = application;
   const signal = createApiTimeoutSignal();
   const locate = await createObjectRefResolver({ application, namespace, rolloutId: '', signal }, hooks);
@@ -91,4 +100,4 @@ export const restoreRevisionHooks = async (
 };
 
 export const listNewHooks = (rollback: HookRollback): readonly KubeObject[] =>
-  listAddedHooks(rollback).filter((hook) => !didExistBefore(rollback, hook));
+  listAddedHooks(rollback).filter((hook) => findEarlierManifest(rollback, hook) === null);

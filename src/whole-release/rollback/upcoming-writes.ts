@@ -11,11 +11,10 @@ import { withSpecFields } from '../objects/apply.ts';
 import { getWorkloadPodTemplate, withWorkloadImages } from '../objects/workloads.ts';
 import { withRetargetedPorts } from '../tasks/before-stable.ts';
 import { buildConfigMapOrSecretRef, loadPromotedConfig } from '../tasks/config-copies.ts';
-import { listEarlyHooks, withHookContent } from '../tasks/hooks.ts';
-import { predictHookContent } from '../tasks/migrations.ts';
+import { listEarlyHooks } from '../tasks/hooks.ts';
+import { predictHookContent, predictTestedHookContent } from '../tasks/migrations.ts';
 import { loadNextVersion } from '../tasks/next-version.ts';
 import { loadChangedVersion } from '../tasks/objects.ts';
-import { loadReleaseObject } from '../tasks/release-files.ts';
 import type { TaskContext, TaskInput } from '../tasks/task.ts';
 
 /** A write that the release is about to make. */
@@ -59,11 +58,7 @@ export const listTestedHookWrites = (context: TaskContext, copies: readonly Conf
     .filter(({ isHook }) => isHook)
     .map(({ kind, name }) => {
       const ref = buildConfigMapOrSecretRef(context, kind, name);
-      const predict: UpcomingWrite['predict'] = async (live) => {
-        const manifest = await loadReleaseObject(context, ref);
-        return manifest.ok ? ok(withHookContent(live, manifest.value)) : manifest;
-      };
-      return { ref, predict };
+      return { ref, predict: (live) => predictTestedHookContent(context, ref, live) };
     });
 
 /** Lists what changes together with stable's pods. The rest of these objects is written, and recorded, later. */

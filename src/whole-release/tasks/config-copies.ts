@@ -28,6 +28,7 @@ import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/reco
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { readUndoneWrites } from '../rollback/undone-release.ts';
 import { deleteObjectIfSafe } from './delete.ts';
+import { predictTestedHookContent } from './migrations.ts';
 import { loadNextVersion } from './next-version.ts';
 import {
   buildTaskKey,
@@ -76,9 +77,9 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
   const ref = buildConfigMapOrSecretRef(context, kind, copy);
   const buildCopyRequest = async (existing: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
     if (existing !== null) return null;
-    const live = isHook ? ok(null) : await readLiveObject(context, original);
+    const live = await readLiveObject(context, original);
     if (!live.ok) return live.problem;
-    const next = await loadNextVersion(context, original, live.value);
+    const next = await (isHook ? predictTestedHookContent : loadNextVersion)(context, original, live.value);
     if (!next.ok) return next.problem;
     const content = next.value ?? live.value;
     if (content === null) return null;

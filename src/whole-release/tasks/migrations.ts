@@ -2,7 +2,7 @@
 import { findStatusCondition } from '../../kube/objects/conditions.ts';
 import { withReferencesToConfigCopies } from '../../kube/objects/config-names.ts';
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
-import type { KubeObject, WriteRequest } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../kube/objects/objects.ts';
 import type { PlannedMigration } from '../../model/application.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
@@ -119,8 +119,8 @@ const buildMigrationWriteRequest = (
     : buildWriteRequestAsHelmFieldManager(ref, manifest, live, context.plan.helm?.isServerSide === true);
 
 /**
- * Returns why a hook is merged with its manifest, and does not get only the manifest's content. Helm 4 does that if the
- * policy does not delete the hook. A rollback's manifest is made from the live hook, so it needs no merge.
+ * Returns why a hook is merged instead of replaced. Helm 4 also merges a hook that its policy does not delete. A
+ * rollback's manifest is made from the live hook, so it needs no merge.
  */
 const findReasonToKeepHook = async (
   { application, plan }: TaskContext,
@@ -130,6 +130,9 @@ const findReasonToKeepHook = async (
   if (plan.helm?.rollbackTo !== undefined) return null;
   return replaces ? findReasonToKeepObject(application, live) : 'its delete policy keeps it';
 };
+
+/** An existing volume or claim is left unchanged, because nearly all of its spec is immutable. */
+const isVolumeOrClaim = ({ kind }: ObjectRef): boolean => kind.startsWith('PersistentVolume');
 
 /** Returns an existing hook that is no Job or Pod as this release will leave it. Null means that it stays as it is. */
 export const predictHookContent = async (
@@ -141,10 +144,22 @@ export const predictHookContent = async (
   if (!manifest.ok) return manifest;
   if ((await findReasonToKeepHook(context, hook, live)) === null) return ok(withHookContent(live, manifest.value));
   const request = buildMigrationWriteRequest(context, hook, manifest.value, live);
-  if (request === null) return ok(null);
+  if (request === null || isVolumeOrClaim(hook.ref)) return ok(null);
   const stored = await context.application.cluster.send(request, { dryRun: true, signal: createApiTimeoutSignal() });
-  if (stored.kind === 'unreachable') return problem(toTaskErrorResult(hook.ref, stored));
-  return ok(stored.kind === 'ok' ? stored.value : null);
+  return stored.kind === 'ok' ? ok(stored.value) : problem(toTaskErrorResult(hook.ref, stored));
+};
+
+/** Returns a hook that the canary tests in a copy, as this release will leave it. */
+export const predictTestedHookContent = async (
+  context: TaskContext,
+  ref: ObjectRef,
+  live: KubeObject | null,
+): Promise<TaskInput<KubeObject | null>> => {
+  const hook = context.plan.migrations.find((migration) => toCacheKey(migration.ref) === toCacheKey(ref));
+  if (live !== null && hook !== undefined && (await findReasonToKeepHook(context, hook, live)) !== null)
+    return predictHookContent(context, hook, live);
+  const manifest = await loadReleaseObject(context, ref);
+  return manifest.ok && live !== null ? ok(withHookContent(live, manifest.value)) : manifest;
 };
 
 const buildMigrationWaitOrTimeoutResult = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
@@ -217,8 +232,7 @@ const startMigration = async (
     } else {
       if (belongsToMigration(earlierObject, migration)) return TASK_DONE;
       reasonToKeep = await findReasonToKeepHook(context, migration, earlierObject);
-      // An existing volume or claim is left unchanged, because nearly all of its spec is immutable.
-      if (reasonToKeep !== null && ref.kind.startsWith('PersistentVolume')) return TASK_DONE;
+      if (reasonToKeep !== null && isVolumeOrClaim(ref)) return TASK_DONE;
     }
   }
 

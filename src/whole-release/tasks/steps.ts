@@ -208,7 +208,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
   return [
     ...listSaveReplacedObjectsTasks(context, 'finish', listChangeWrites(context, recordedChanges)),
     recordTask,
-    // These go before any wait, because a run that completes a halted rollback no longer knows them.
+    // New hooks are deleted before any wait, because a run that completes a halted rollback cannot list them.
     ...possibleNewHooks.map(({ ref }) => buildDeleteNewHookTask(context, ref)),
     ...listChangesInPhases(context, 'before').map((change) => buildRemoveCreatedByAnnotationTask(context, change)),
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
