@@ -426,7 +426,7 @@ export const metricStateSchema = z.object({
   /** True if the app turned out not to count probes or scrapes, after the canary's user requests were taken for them. */
   hasSubtractedUsers: flagSchema,
   /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
-  assumedScrapes: z.number().nonnegative().exactOptional(),
+  assumedScrapes: countSchema.exactOptional(),
   /** True if the new version lacks one of the latency bounds, so that some of its slow requests are not counted. */
   hasOtherBuckets: flagSchema,
   /**

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Infer, pollIntervalSchema, textSchema } from './schema.ts';
+import { flagSchema, type Infer, pollIntervalSchema, textSchema } from './schema.ts';
 
 /**
  * The checks that a preset runs in addition to comparing error rate and latency. Each is a key of the preset, and
@@ -49,6 +49,8 @@ export const signalsSchema = z.object({
    * route label separates the scrapes from user requests.
    */
   scrapes: z.enum(['counted', 'not-counted', 'maybe']),
+  /** True if `scrapes` is `counted` only because the app was too busy for its history to show it. */
+  areScrapesAssumed: flagSchema,
   /**
    * Set if the app counts Prometheus's scrapes, and its pods are also scraped directly. `scrapes` then says whether it
    * counts the direct scrapes too, which may use another port.

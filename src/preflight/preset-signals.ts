@@ -119,7 +119,7 @@ export const withDetectedLabelsAndProbes = (
     ...metric,
     signals: areProbesSeparable
       ? signalsWithProbes
-      : { ...signalsWithProbes, scrapes: detectWhetherScrapesAreCounted(usableHistory, signalsWithProbes) },
+      : { ...signalsWithProbes, ...detectWhetherScrapesAreCounted(usableHistory, signalsWithProbes) },
   };
 };
 
@@ -148,12 +148,15 @@ export const withCountedScrapes = (
   const hasScrapeSeries = histories
     .flatMap(listRequestSeries)
     .some(({ id }) => hasMetricsPathLabel(parseSeriesLabels(id)));
-  const scrapes = hasScrapeSeries && signals.routeLabels.length === 0 ? 'counted' : signals.scrapes;
+  const { areScrapesAssumed: _outdated, ...certainSignals } = signals;
+  const refined: Signals =
+    hasScrapeSeries && signals.routeLabels.length === 0 ? { ...certainSignals, scrapes: 'counted' } : signals;
+  const { scrapes } = refined;
   // Without a history or a trial beside Prometheus, nothing but the action scrapes the pods.
   if (scrapes === 'not-counted' || (scrapes === 'maybe' && directScrapes !== 'not-counted')) return metric;
-  if (directScrapes === null) return { ...metric, signals: { ...signals, scrapes } };
+  if (directScrapes === null) return { ...metric, signals: refined };
   const prometheusMs = estimatePrometheusScrapeInterval(histories);
-  return { ...metric, signals: { ...signals, scrapes, direct: { prometheusMs, scrapes: directScrapes } } };
+  return { ...metric, signals: { ...refined, direct: { prometheusMs, scrapes: directScrapes } } };
 };
 
 /**

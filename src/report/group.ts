@@ -88,7 +88,7 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
       const member = findMemberByName(members, deployment);
       const harm = member && countCanaryRequestsAndFailures(member);
       return harm?.requests
-        ? inlineText`${harm.isLowerBound ? 'at least ' : ''}${formatRate(harm.failures, harm.requests)}`
+        ? inlineText`${harm.mayLackFailures ? 'at least ' : ''}${formatRate(harm.failures, harm.requests)}`
         : inlineText``;
     },
   };

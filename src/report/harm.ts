@@ -17,8 +17,10 @@ const NEGLIGIBLE_SHARE = 0.01;
 export interface CanaryHarm {
   readonly requests: number;
   readonly failures: number;
-  /** True if some of the canary's requests were not counted, so the real numbers may be higher. */
+  /** True if some of the canary's requests may not have been counted. */
   readonly isLowerBound: boolean;
+  /** True if those may include failures. Only successes can be mistaken for scrapes and probes. */
+  readonly mayLackFailures: boolean;
   /**
    * The estimated requests that the canary never responded to, in addition to `requests`. Null if there is no sign of
    * any.
@@ -67,11 +69,23 @@ const getCanaryTrafficEnd = ({ traffic, phase, weightChanges }: Rollout): Ms =>
   traffic.wayBackDoneAt ??
   (phase === 'promoted' ? (weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
 
+/**
+ * One scrape interval without traffic shows whether the app counts its scrapes, and `hasSubtractedUsers` then has the
+ * answer. Direct scrapes are too frequent to show that.
+ */
+const mayHaveSubtractedUsers = (rollout: Rollout, metric: MetricState): boolean => {
+  if (metric.hasSubtractedUsers) return true;
+  const { name, assumedScrapes = 0, scrapedUntil = 0, total } = metric;
+  const { metrics, timings } = rollout.plan;
+  const isDirect = metrics.some((spec) => spec.name === name && spec.kind === 'counted' && spec.signals?.direct);
+  const trafficEnd = getCanaryTrafficEnd(rollout);
+  const wasScrapedIdle = !isDirect && trafficEnd > 0 && scrapedUntil >= trafficEnd + timings.counterMs;
+  return !wasScrapedIdle && assumedScrapes > NEGLIGIBLE_SHARE * total.canary.requests;
+};
+
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   findDelayedErrorCountProvider(rollout.plan) !== null ||
   metric.isPartial === true ||
-  metric.hasSubtractedUsers === true ||
-  (metric.assumedScrapes ?? 0) > NEGLIGIBLE_SHARE * metric.total.canary.requests ||
   hasUncountedCanaryGap(metric) ||
   // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.
   rollout.reason?.code === 'lock-lost' ||
@@ -89,18 +103,20 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
  * canary got traffic but no metric counts requests.
  */
 export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | null => {
-  if (rollout.traffic.firstAt === null) return { requests: 0, failures: 0, isLowerBound: false, unanswered: null };
+  if (rollout.traffic.firstAt === null)
+    return { requests: 0, failures: 0, isLowerBound: false, mayLackFailures: false, unanswered: null };
   const harms = rollout.metrics
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
     .map((metric): CanaryHarm => {
       const unanswered = estimateUnansweredRequests(rollout, metric);
-      const isLowerBound =
+      const mayLackFailures =
         unanswered !== null || rollout.reason?.cause === 'unanswered' || areCanaryCountsIncomplete(rollout, metric);
       const requests = Math.round(metric.total.canary.requests);
       return {
         requests,
         failures: Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))),
-        isLowerBound,
+        isLowerBound: mayLackFailures || mayHaveSubtractedUsers(rollout, metric),
+        mayLackFailures,
         unanswered,
       };
     });
@@ -111,7 +127,7 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
 export interface ResultHarm {
   readonly canaryRequests: number | null;
   readonly canaryFailures: number | null;
-  /** True if some of the canary's requests were not counted. Unset if there is no sign of that. */
+  /** True if some of the canary's requests may not have been counted. Unset if there is no sign of that. */
   readonly isLowerBound?: true;
   /** The estimated requests that the canary never responded to. Unset unless they caused the rollback. */
   readonly canaryUnanswered?: number;
@@ -149,13 +165,13 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   }
   if (rollout.reason?.cause === 'unanswered')
     return inlineText`${boldText(inlineText`An unknown number of user requests got no response`)} from the canary. Of ${requests} counted requests, ${failures} failed.`;
-  if (harm.isLowerBound && harm.requests === 0)
+  if (harm.mayLackFailures && harm.requests === 0)
     return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}, because none of the canary's requests was counted.`;
-  if (harm.isLowerBound && harm.failures === 0)
+  if (harm.mayLackFailures && harm.failures === 0)
     return inlineText`${boldText(inlineText`No failed user request was counted`)} among ${sent} sent to the canary.`;
   if (harm.failures > 0 && mayCountFailedProbes(rollout))
-    return inlineText`${boldText(inlineText`${harm.isLowerBound ? 'At least ' : ''}${failures} of ${requests} counted requests failed`)} on the canary. The metric also counts failed probes, for example while a pod shuts down.`;
-  const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
+    return inlineText`${boldText(inlineText`${harm.mayLackFailures ? 'At least ' : ''}${failures} of ${requests} counted requests failed`)} on the canary. The metric also counts failed probes, for example while a pod shuts down.`;
+  const failedText = `${harm.mayLackFailures ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
   // The verdict has smaller counts of the same metric, so the sentence says how the two differ.
   const period = rollout.reason?.code === 'metric-failed' ? ', including those after the verdict' : '';
   return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${sent} sent to the canary${period}.`;

@@ -155,7 +155,9 @@ describe('the harm in the report', () => {
           const { harm } = parseResultWithLastWeight(outcome);
 
           expect(outcome.harmed).toBeGreaterThan(0);
-          expect(harm).toEqual({ canaryRequests: outcome.harmed, canaryFailures: outcome.harmed });
+          expect(harm).toMatchObject({ canaryRequests: outcome.harmed, canaryFailures: outcome.harmed });
+          // Without a route label, the action must guess that the app counts its scrapes, so the total is in doubt.
+          if (exporter !== 'express') expect(harm.isLowerBound).toBeUndefined();
         }
       }),
   );

@@ -256,8 +256,8 @@ const checkPrintedRates = ({ unmaskedText }: RecordedRun): string[] =>
 
 const checkPrintedImpact = (run: RecordedRun): string[] => {
   const harm = readClaimedResult(run)?.harm;
-  const [text, atLeast, failures, requests] =
-    /\*\*Impact\*\*: \**(At least )?([\d,]+) user requests? failed\** out of (?:at least )?([\d,]+)/.exec(
+  const [text, failures, atLeast, requests] =
+    /\*\*Impact\*\*: \**(?:At least )?([\d,]+) user requests? failed\** out of (at least )?([\d,]+)/.exec(
       run.summary,
     ) ?? [];
   if (text === undefined || harm === undefined || listClaimedReleases(run).length !== 1) return [];

@@ -209,11 +209,9 @@ const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
   return { ...signals, scrapes: direct.scrapes, probes: [...probes, scrape] };
 };
 
-/** Counts the requests that are subtracted as Prometheus's scrapes, although the app may not count its scrapes. */
-const countAssumedScrapes = (reading: ScrapeReading, memory: PollMemory, { scrapes, direct }: Signals): number => {
-  if (scrapes !== 'maybe' || memory['scrapes'] !== undefined || reading.requests === 0) return 0;
-  return direct === undefined ? 1 : (reading.to - reading.from) / direct.prometheusMs;
-};
+/** True if scrapes are subtracted although nothing has shown that the app counts them. */
+const isGuessingScrapes = ({ scrapes, areScrapesAssumed }: Signals, memory: PollMemory): boolean =>
+  areScrapesAssumed === true || (scrapes === 'maybe' && memory['scrapes'] === undefined);
 
 /**
  * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
@@ -230,8 +228,8 @@ export const withoutProbeRequests = (
   const memory: PollMemory = { ...cursors };
   const periodicSignals = withPrometheusScrapeAsProbe(signals);
   const userReadings = readings.map((reading) => {
-    assumedScrapes += countAssumedScrapes(reading, memory, signals);
     const rest = subtractProbesAndScrapes(reading, memory, arm, periodicSignals);
+    if (rest.requests < reading.requests && isGuessingScrapes(signals, memory)) assumedScrapes += 1;
     return checks === undefined ? rest : subtractSmokeTestRequests(rest, memory, checks, signals);
   });
   return { readings: userReadings, cursors: memory, assumedScrapes };

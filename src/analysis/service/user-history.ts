@@ -115,9 +115,12 @@ export const selectProbesCountedByApp = (
  * scrape, the history cannot show this. Scrapes are then assumed not to be counted, because subtracting them could
  * remove real user requests.
  */
-export const detectWhetherScrapesAreCounted = (history: Sample | null, signals: Signals): Signals['scrapes'] => {
+export const detectWhetherScrapesAreCounted = (
+  history: Sample | null,
+  signals: Signals,
+): Pick<Signals, 'scrapes' | 'areScrapesAssumed'> => {
   const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, null);
-  if (intervals.length === 0) return 'maybe';
+  if (intervals.length === 0) return { scrapes: 'maybe' };
   const estimateProbeCount = (ms: Ms): number =>
     withoutStartupProbes(signals.probes).reduce((sum, { everyMs }) => sum + ms / everyMs, 0);
   const nonProbeRequestsPerScrape =
@@ -129,11 +132,11 @@ export const detectWhetherScrapesAreCounted = (history: Sample | null, signals: 
   const idleWindows = windows.filter(
     ({ ms, scrapes, requests }) => Math.abs(requests - estimateProbeCount(ms) - scrapes) < 1,
   );
-  const isClear =
-    idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length ||
-    Math.abs(nonProbeRequestsPerScrape - 1) < 0.1 ||
-    (nonProbeRequestsPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent);
-  return isClear && doRequestsAlwaysCoverProbes(intervals, signals.probes, 1) ? 'counted' : 'not-counted';
+  if (!doRequestsAlwaysCoverProbes(intervals, signals.probes, 1)) return { scrapes: 'not-counted' };
+  if (idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length || Math.abs(nonProbeRequestsPerScrape - 1) < 0.1)
+    return { scrapes: 'counted' };
+  const isBusy = nonProbeRequestsPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;
+  return isBusy ? { scrapes: 'counted', areScrapesAssumed: true } : { scrapes: 'not-counted' };
 };
 
 const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 0) - (points[0]?.[1] ?? 0);

@@ -65,7 +65,7 @@ test.each([
 ])('takes scrapes as %s, given %o', (expected, history) => {
   const signals = { ...SIGNALS, probes: TWO_PROBES.map((probe) => ({ ...probe, route: null })) };
 
-  expect(detectWhetherScrapesAreCounted(buildHistory({ probes: 2, ...history }), signals)).toBe(expected);
+  expect(detectWhetherScrapesAreCounted(buildHistory({ probes: 2, ...history }), signals).scrapes).toBe(expected);
 });
 
 test.each([
