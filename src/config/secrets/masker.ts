@@ -6,7 +6,6 @@ import { findCredentialsInText, findRandomLookingStrings, isCredentialName } fro
 import { createKnownValues, isOrdinaryWord, listMixedRuns } from './known-values.ts';
 import {
   findCredentialsInFile,
-  findPossibleCredentialsInFile,
   hideCredentialsInMessage,
   hideLikelySecretsInLogLine,
   hideLikelySecretsInToolError,
@@ -60,7 +59,6 @@ const isAddressOrNumber = (value: string): boolean =>
 type SecretTest = (value: string) => boolean;
 const isSecretData: SecretTest = () => true;
 const isSecretArgument: SecretTest = (value) => !isAddressOrNumber(value);
-const isNoPlainSetting: SecretTest = (value) => !isOrdinaryWord(value) && !isAddressOrNumber(value);
 /** A values file also has many names, such as labels and classes, which findings and their advice quote. */
 const isSecretFileValue: SecretTest = (value) => /[^\w.:/%-]/.test(value) || looksLikePassword(value);
 
@@ -137,7 +135,6 @@ export const createSecretMasker = (): SecretMasker => {
       addSetting(key, String(value), isSecretData);
       secrets.add(Buffer.from(String(value)).toString('base64'));
       addCredentials(findCredentialsInFile(String(value)));
-      addCredentials(findPossibleCredentialsInFile(String(value)).filter(isNoPlainSetting));
     }
   };
 

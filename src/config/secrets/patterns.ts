@@ -27,28 +27,24 @@ const DSN_PASSWORD_PATTERN =
   /(?:(?<=(?:^|[\s"'=])[a-z][\w.-]{0,60}:)(?!\/\/)[^\s"'`]{1,200}|(?<=\w:)[^\s/"'`]{1,200})(?=@(?!sha256:))/gi;
 const LONG_WORD_PATTERN = /[A-Za-z0-9+_]{20,}/g;
 
-const CREDENTIAL_FILE_KEY =
-  /passw(?:or)?d|passphrase|(?<!by|com)pass|pwd?|secret|token|(?:api|access|private|secret)[-_.]?key/;
-/** Matches `DB_PASSWORD_PROD` and `ENCRYPTION_KEY`, but also `PASSWORD_RESET_URL` and `ROUTING_KEY`. */
-const POSSIBLE_CREDENTIAL_FILE_KEY = /(?:passw(?:or)?d|secret_key)_\w{1,30}|[-_.]key/;
-/** Matches the text between a key and its value. In YAML, the value may follow `|` or `>-` on the next line. */
-const FILE_SEPARATOR = /["']?[ \t]{0,20}[:=][ \t]{0,20}(?:[|>][-+]?\s{1,80})?/;
+/**
+ * Matches a credential's key in a file, up to its value. In YAML, that may follow `|` or `>-` on the next line. Settings
+ * such as `PASSWORD_RESET_URL` and `ROUTING_KEY` are left out, because their values are ordinary words in a report.
+ */
+const FILE_KEY =
+  /(?:(?:passw(?:or)?d|secret_key)(?:_\w{1,30}(?<!_(?:url|ttl|path|file|length)))?|passphrase|(?<!by|com)pass|pwd?|secret|token|(?:api|access|private|secret|(?<!routing|partition|cache|sort)[-_.])key)["']?[ \t]{0,20}[:=][ \t]{0,20}(?:[|>][-+]?\s{1,80})?/;
 /** An unquoted value ends with its word in a connection string, and with its line in other files. */
-const FILE_VALUES = [/"([^"\n]{1,200})|'([^'\n]{1,200})|([^\s"';&]{1,200})/, /([^\s"'][^\r\n]{0,200})/];
-
-const createFileValueFinder = (key: RegExp): ((text: string) => readonly string[]) => {
-  const patterns = FILE_VALUES.map(
-    (value) => new RegExp(`(?:${key.source})${FILE_SEPARATOR.source}(?=${value.source})`, 'gi'),
-  );
-  return (text) => {
-    const settings = text.replace(/^[ \t]*#.*/gm, '');
-    return patterns.flatMap((pattern) => [...settings.matchAll(pattern)].map(([, ...forms]) => forms.join('')));
-  };
-};
+const FILE_VALUE_PATTERNS = [/"([^"\n]{1,200})|'([^'\n]{1,200})|([^\s"';&]{1,200})/, /([^\s"'][^\r\n]{0,200})/].map(
+  (value) => new RegExp(`${FILE_KEY.source}(?=${value.source})`, 'gi'),
+);
 
 /** Finds the passwords in a file such as `.env`, YAML or JSON, or in a connection string. */
-export const findCredentialsInFile = createFileValueFinder(CREDENTIAL_FILE_KEY);
-export const findPossibleCredentialsInFile = createFileValueFinder(POSSIBLE_CREDENTIAL_FILE_KEY);
+export const findCredentialsInFile = (text: string): readonly string[] => {
+  const settings = text.replace(/^[ \t]*#.*/gm, '');
+  return FILE_VALUE_PATTERNS.flatMap((pattern) =>
+    [...settings.matchAll(pattern)].map(([, ...forms]) => forms.join('')),
+  );
+};
 
 /** Trace ids and digests are hexadecimal. They stay visible, because they are needed to find the cause. */
 const isLikelyKey = (word: string): boolean => !/^[0-9a-f]+$/.test(word) && findRandomLookingStrings(word).length > 0;

@@ -32,6 +32,9 @@ test.each([
   ['db.user = shop\r\ndb.password = plum;otter lantern\r\n', 'plum;otter lantern'],
   ['{"Default":"Server=db;Password=plum-otter-lantern;"}', 'plum-otter-lantern'],
   ['url=jdbc:postgresql://db/x?user=shop&password=plum-otter&ssl=true', 'plum-otter'],
+  ['PASSWORD_ADMIN=sunflower', 'sunflower'],
+  ['DB_PASSWORD_RO=83920174655', '83920174655'],
+  ['ENCRYPTION_KEY=blue.otter.canyon', 'blue.otter.canyon'],
   ['password: >-\n  plum otter\nuser: shop\n', 'plum otter'],
   ...['DB_PASSWORD_PROD', 'DB_PW', 'ENCRYPTION_KEY', 'SECRET_KEY_BASE'].map((key) => [
     `${key}=Plum-otter!`,
