@@ -50,7 +50,7 @@ export interface InstalledRevision {
   readonly configHooks: readonly KubeObject[];
   /** All upgrade hooks of this revision that stay in the cluster, except for Jobs and Pods. */
   readonly lastingHooks: readonly KubeObject[];
-  /** The same for the hooks of any event, such as `pre-install`. */
+  /** The hooks of all events, such as `pre-install`, that stay in the cluster, except for Jobs and Pods. */
   readonly allLastingHooks: readonly KubeObject[];
 }
 

@@ -177,7 +177,7 @@ test("a Helm rollback deletes a hook that the earlier chart's policy had deleted
 test("a kept hook that stable reads keeps another writer's key through a promotion and a rollback", () => {
   const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
   const buildApp = (tag: string) => [
-    buildManifest('v1', 'Secret', 'certs', { data: { LEVEL: btoa(tag) } }, kept),
+    buildManifest('v1', 'Secret', 'certs', { data: { LEVEL: btoa(tag), [`ONLY_${tag}`]: btoa(tag) } }, kept),
     ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'certs' } }] } }),
   ];
   return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
@@ -185,13 +185,33 @@ test("a kept hook that stable reads keeps another writer's key through a promoti
     const writeCert = (value: string) =>
       editObject(team, readCerts(), (secret) => Object.assign(secret['data'] as object, { CERT: btoa(value) }));
     writeCert('old');
+    await team.deploy(buildApp('2'), PAUSED);
+    writeCert('newer');
     await team.deploy(buildApp('2'));
-    expect(readCerts()['data']).toEqual({ LEVEL: btoa('2'), CERT: btoa('old') });
+    expect(readCerts()['data']).toEqual({ LEVEL: btoa('2'), ONLY_2: btoa('2'), CERT: btoa('newer') });
     writeCert('rotated');
 
     expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
 
-    expect(readCerts()['data']).toEqual({ LEVEL: btoa('1'), CERT: btoa('rotated') });
+    expect(readCerts()['data']).toEqual({ LEVEL: btoa('1'), ONLY_1: btoa('1'), CERT: btoa('rotated') });
+  });
+});
+
+test('a Helm rollback does not restore a password that an install hook was only rendered with', () => {
+  const buildApp = (tag: string, password: string, events: string) => [
+    buildManifest('v1', 'Secret', 'db', { data: { PW: btoa(password) } }, { annotations: { 'helm.sh/hook': events } }),
+    ...buildRoutedService('web', tag),
+  ];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1', 'in-use', 'pre-install') }, async (team) => {
+    const readSecret = () => team.cluster.get('v1', 'Secret', 'shop', 'db') as KubeObject;
+    await team.deploy(buildApp('2', 'never-applied', 'pre-install'));
+    // The mock writes install hooks in an upgrade, which Helm does not.
+    editObject(team, readSecret(), (secret) => Object.assign(secret, { data: { PW: btoa('in-use') } }));
+    await team.deploy(buildApp('3', 'in-use', 'pre-install,post-upgrade'));
+
+    expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);
+
+    expect(readSecret()['data']).toEqual({ PW: btoa('in-use') });
   });
 });
 

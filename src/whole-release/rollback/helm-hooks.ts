@@ -58,13 +58,15 @@ const listAddedHooks = ({ namespace, target, current }: HookRollback): readonly 
 
 /**
  * Returns the earlier manifest of an added hook, or null if the release created it. It may be older than the release,
- * for example as an install hook. The record knows that better than the chart does.
+ * for example as an install hook. If the record has an entry, it decides whether the hook existed.
  */
 const findEarlierManifest = ({ namespace, target, entries }: HookRollback, hook: KubeObject): KubeObject | null => {
   const manifest = target.allLastingHooks.find((other) => isSameKubeObject(namespace, hook, other));
   const entry = entries.find(({ ref }) => isSameKubeObject(namespace, hook, { ...ref, metadata: ref }));
-  if (entry === undefined) return manifest ?? null;
-  return entry.before === null ? null : (manifest ?? hook);
+  if (entry !== undefined) return entry.before === null ? null : hook;
+  if (manifest === undefined) return null;
+  // An upgrade renders install hooks but does not apply them, so a generated password in one may never have been live.
+  return hook.kind === 'Secret' || hook.kind === 'ConfigMap' ? hook : manifest;
 };
 
 /** Returns the lasting hooks that the earlier version had, with the content that they had before the release. */

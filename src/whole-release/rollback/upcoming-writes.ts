@@ -12,7 +12,8 @@ import { getWorkloadPodTemplate, withWorkloadImages } from '../objects/workloads
 import { withRetargetedPorts } from '../tasks/before-stable.ts';
 import { buildConfigMapOrSecretRef, loadPromotedConfig } from '../tasks/config-copies.ts';
 import { listEarlyHooks } from '../tasks/hooks.ts';
-import { predictHookContent, predictTestedHookContent } from '../tasks/migrations.ts';
+import { predictTestedHookContent } from '../tasks/kept-hooks.ts';
+import { predictHookContent } from '../tasks/migrations.ts';
 import { loadNextVersion } from '../tasks/next-version.ts';
 import { loadChangedVersion } from '../tasks/objects.ts';
 import type { TaskContext, TaskInput } from '../tasks/task.ts';

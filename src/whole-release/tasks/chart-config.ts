@@ -16,6 +16,7 @@ import { serializeConfigData } from '../objects/secret-data.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildConfigMapOrSecretRef } from './config-copies.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
+import { isKeptHook, predictTestedHookContent } from './kept-hooks.ts';
 import { loadReleaseObject } from './release-files.ts';
 import type { Task, TaskContext, TaskInput, TaskResult } from './task.ts';
 import { buildTaskKey, createTaskFailure, readLiveObject, writeWithConflictRetry } from './task.ts';
@@ -60,7 +61,12 @@ const writeAnalysedConfig = async (
   if (analysed === null)
     return createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
-    if (live !== null) return buildMergePatchRequest(ref, live, withConfigDataOf(live, analysed));
+    if (live !== null) {
+      // The copy has the other writers' keys as they were before the canary.
+      const isKept = await isKeptHook(context, ref, live);
+      const next = isKept ? await predictTestedHookContent(context, ref, live) : ok(analysed);
+      return next.ok ? buildMergePatchRequest(ref, live, withConfigDataOf(live, next.value)) : next.problem;
+    }
     const desired = await loadReleaseObject(context, ref);
     if (!desired.ok) return desired.problem;
     return buildCreateObjectRequest(ref, withHelmOrKubectlOwnershipMetadata(context, desired.value));

@@ -28,7 +28,7 @@ import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/reco
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { readUndoneWrites } from '../rollback/undone-release.ts';
 import { deleteObjectIfSafe } from './delete.ts';
-import { predictTestedHookContent } from './migrations.ts';
+import { predictTestedHookContent } from './kept-hooks.ts';
 import { loadNextVersion } from './next-version.ts';
 import {
   buildTaskKey,

@@ -2,7 +2,7 @@
 import { findStatusCondition } from '../../kube/objects/conditions.ts';
 import { withReferencesToConfigCopies } from '../../kube/objects/config-names.ts';
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import type { PlannedMigration } from '../../model/application.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
@@ -19,11 +19,12 @@ import {
 import { getWorkloadPodSpec, isJobKind, isJobOrPod, withWorkloadPodSpec } from '../objects/workloads.ts';
 import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import type { SourceMigration } from '../source.ts';
-import { deleteObjectIfSafe, findReasonToKeepObject } from './delete.ts';
+import { deleteObjectIfSafe } from './delete.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { updateHookInPlace, withHookContent } from './hooks.ts';
 import { type RunState, readMigrationRunState } from './job-state.ts';
 import { readLiveObjectsExcept } from './keep.ts';
+import { findReasonToKeepHook } from './kept-hooks.ts';
 import { loadReleaseObject, loadReleaseSource } from './release-files.ts';
 import {
   buildTaskKey,
@@ -118,19 +119,6 @@ const buildMigrationWriteRequest = (
     ? buildCreateObjectRequest(ref, manifest)
     : buildWriteRequestAsHelmFieldManager(ref, manifest, live, context.plan.helm?.isServerSide === true);
 
-/**
- * Returns why a hook is merged instead of replaced. Helm 4 also merges a hook that its policy does not delete. A
- * rollback's manifest is made from the live hook, so it needs no merge.
- */
-const findReasonToKeepHook = async (
-  { application, plan }: TaskContext,
-  { replaces }: PlannedMigration,
-  live: KubeObject,
-): Promise<string | null> => {
-  if (plan.helm?.rollbackTo !== undefined) return null;
-  return replaces ? findReasonToKeepObject(application, live) : 'its delete policy keeps it';
-};
-
 /** An existing volume or claim is left unchanged, because nearly all of its spec is immutable. */
 const isVolumeOrClaim = ({ kind }: ObjectRef): boolean => kind.startsWith('PersistentVolume');
 
@@ -145,21 +133,9 @@ export const predictHookContent = async (
   if ((await findReasonToKeepHook(context, hook, live)) === null) return ok(withHookContent(live, manifest.value));
   const request = buildMigrationWriteRequest(context, hook, manifest.value, live);
   if (request === null || isVolumeOrClaim(hook.ref)) return ok(null);
-  const stored = await context.application.cluster.send(request, { dryRun: true, signal: createApiTimeoutSignal() });
+  const options = { dryRun: true, signal: createApiTimeoutSignal() };
+  const stored = await context.application.cluster.send({ ...request, isLenient: true }, options);
   return stored.kind === 'ok' ? ok(stored.value) : problem(toTaskErrorResult(hook.ref, stored));
-};
-
-/** Returns a hook that the canary tests in a copy, as this release will leave it. */
-export const predictTestedHookContent = async (
-  context: TaskContext,
-  ref: ObjectRef,
-  live: KubeObject | null,
-): Promise<TaskInput<KubeObject | null>> => {
-  const hook = context.plan.migrations.find((migration) => toCacheKey(migration.ref) === toCacheKey(ref));
-  if (live !== null && hook !== undefined && (await findReasonToKeepHook(context, hook, live)) !== null)
-    return predictHookContent(context, hook, live);
-  const manifest = await loadReleaseObject(context, ref);
-  return manifest.ok && live !== null ? ok(withHookContent(live, manifest.value)) : manifest;
 };
 
 const buildMigrationWaitOrTimeoutResult = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>

@@ -200,11 +200,14 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
 };
 
 /** Loads the objects of the Helm revision that ran at planning. The list is empty if there is none. */
-export const loadInstalledObjects = async (context: TaskContext): Promise<readonly KubeObject[]> => {
+export const loadInstalledObjects = async (
+  context: TaskContext,
+  part: 'objects' | 'configHooks' = 'objects',
+): Promise<readonly KubeObject[]> => {
   const revision = context.plan.helm?.installed ?? context.plan.helm?.revision ?? 0;
   const helm = revision === 0 ? null : findHelmClientForPlannedRelease(context);
   const installed = helm === null ? null : await context.application.readRevision(helm, revision);
-  return installed?.ok ? installed.value.objects : [];
+  return installed?.ok ? installed.value[part] : [];
 };
 
 /** Loads one object of the release, with the name and namespace of `ref`. */

@@ -1,0 +1,43 @@
+// A hook that must not be deleted is merged with its manifest, because a Job or a person may have written to it too.
+import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
+import type { PlannedMigration } from '../../model/application.ts';
+import { ok } from '../../util/units.ts';
+import { simulateHelmUpgrade } from '../objects/merge.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
+import { findReasonToKeepObject } from './delete.ts';
+import { withHookContent } from './hooks.ts';
+import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
+import type { TaskContext, TaskInput } from './task.ts';
+
+/**
+ * Returns why a hook is merged instead of replaced. Helm 4 also merges a hook that its policy does not delete. A
+ * rollback's manifest is made from the live hook, so it needs no merge.
+ */
+export const findReasonToKeepHook = async (
+  { application, plan }: TaskContext,
+  { replaces }: PlannedMigration,
+  live: KubeObject,
+): Promise<string | null> => {
+  if (plan.helm?.rollbackTo !== undefined) return null;
+  return replaces ? findReasonToKeepObject(application, live) : 'its delete policy keeps it';
+};
+
+export const isKeptHook = async (context: TaskContext, ref: ObjectRef, live: KubeObject): Promise<boolean> => {
+  const hook = context.plan.migrations.find((migration) => toCacheKey(migration.ref) === toCacheKey(ref));
+  return hook !== undefined && (await findReasonToKeepHook(context, hook, live)) !== null;
+};
+
+/** Returns a ConfigMap or Secret hook that the canary tests in a copy, as this release will leave it. */
+export const predictTestedHookContent = async (
+  context: TaskContext,
+  ref: ObjectRef,
+  live: KubeObject | null,
+): Promise<TaskInput<KubeObject>> => {
+  const manifest = await loadReleaseObject(context, ref);
+  if (!manifest.ok || live === null) return manifest;
+  if (!(await isKeptHook(context, ref, live))) return ok(withHookContent(live, manifest.value));
+  const installed = findObjectByRef(await loadInstalledObjects(context, 'configHooks'), ref, context.stable.namespace);
+  // Without an empty `data`, a chart that no longer has any keys would also remove those of other writers.
+  const desired = { ...(live['data'] != null && { data: {} }), ...withStringDataEncoded(manifest.value) };
+  return ok(simulateHelmUpgrade(installed === undefined ? {} : withStringDataEncoded(installed), desired, live));
+};
