@@ -423,7 +423,7 @@ export const metricStateSchema = z.object({
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
   isPartial: flagSchema,
-  /** True if the app turned out not to count probes or scrapes, after the canary's user requests were taken for them. */
+  /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
   hasSubtractedUsers: flagSchema,
   /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
   assumedScrapes: countSchema.exactOptional(),

@@ -9,7 +9,7 @@ import type { Ms } from '../util/units.ts';
 import { buildChartSection } from './chart/section.ts';
 import type { ReportSection } from './document.ts';
 import { buildReportSection } from './document.ts';
-import { countCanaryRequestsAndFailures } from './harm.ts';
+import { type CanaryHarm, countCanaryRequestsAndFailures } from './harm.ts';
 import { formatNotAnalysedSuffix } from './headline.ts';
 import type { InlineText } from './inline.ts';
 import { inlineCode, inlineText, joinInlineText, MAX_MESSAGE_LENGTH, messageToInlineText } from './inline.ts';
@@ -74,6 +74,12 @@ const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): Inl
   return inlineText`🟠 ${weight}, ${'why' in wait ? messageToInlineText(wait.why) : 'waiting for approval'}`;
 };
 
+const describeRatePrecision = ({ mayLackFailures, isLowerBound }: CanaryHarm): string => {
+  if (mayLackFailures) return 'at least ';
+  // With too low a total, the rate is too high.
+  return isLowerBound ? 'at most ' : '';
+};
+
 /** Builds the table with one row for each Deployment. Returns null for a release of one. */
 export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSection | null => {
   if (members === undefined) return null;
@@ -88,7 +94,7 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
       const member = findMemberByName(members, deployment);
       const harm = member && countCanaryRequestsAndFailures(member);
       return harm?.requests
-        ? inlineText`${harm.mayLackFailures ? 'at least ' : ''}${formatRate(harm.failures, harm.requests)}`
+        ? inlineText`${describeRatePrecision(harm)}${formatRate(harm.failures, harm.requests)}`
         : inlineText``;
     },
   };

@@ -19,7 +19,7 @@ export interface CanaryHarm {
   readonly failures: number;
   /** True if some of the canary's requests may not have been counted. */
   readonly isLowerBound: boolean;
-  /** True if those may include failures. Only successes can be mistaken for scrapes and probes. */
+  /** True if the uncounted requests may include failures. */
   readonly mayLackFailures: boolean;
   /**
    * The estimated requests that the canary never responded to, in addition to `requests`. Null if there is no sign of
@@ -69,23 +69,18 @@ const getCanaryTrafficEnd = ({ traffic, phase, weightChanges }: Rollout): Ms =>
   traffic.wayBackDoneAt ??
   (phase === 'promoted' ? (weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
 
-/**
- * One scrape interval without traffic shows whether the app counts its scrapes, and `hasSubtractedUsers` then has the
- * answer. Direct scrapes are too frequent to show that.
- */
-const mayHaveSubtractedUsers = (rollout: Rollout, metric: MetricState): boolean => {
-  if (metric.hasSubtractedUsers) return true;
-  const { name, assumedScrapes = 0, scrapedUntil = 0, total } = metric;
-  const { metrics, timings } = rollout.plan;
-  const isDirect = metrics.some((spec) => spec.name === name && spec.kind === 'counted' && spec.signals?.direct);
-  const trafficEnd = getCanaryTrafficEnd(rollout);
-  const wasScrapedIdle = !isDirect && trafficEnd > 0 && scrapedUntil >= trafficEnd + timings.counterMs;
-  return !wasScrapedIdle && assumedScrapes > NEGLIGIBLE_SHARE * total.canary.requests;
-};
+const mayHaveSubtractedUsers = ({ hasSubtractedUsers, assumedScrapes = 0, total }: MetricState): boolean =>
+  hasSubtractedUsers === true || assumedScrapes > NEGLIGIBLE_SHARE * total.canary.requests;
+
+/** Scrapes and probes are subtracted from the successes, and from the 503s of a pod that may still be starting. */
+const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
+  mayHaveSubtractedUsers(metric) &&
+  sumMatchingRouteCounts(metric.counts?.canary ?? {}, (status) => status === '503' || status === '5xx') > 0;
 
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   findDelayedErrorCountProvider(rollout.plan) !== null ||
   metric.isPartial === true ||
+  mayHaveSubtractedFailures(metric) ||
   hasUncountedCanaryGap(metric) ||
   // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.
   rollout.reason?.code === 'lock-lost' ||
@@ -115,7 +110,7 @@ export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | n
       return {
         requests,
         failures: Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))),
-        isLowerBound: mayLackFailures || mayHaveSubtractedUsers(rollout, metric),
+        isLowerBound: mayLackFailures || mayHaveSubtractedUsers(metric),
         mayLackFailures,
         unanswered,
       };
