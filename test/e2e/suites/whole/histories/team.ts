@@ -69,6 +69,8 @@ export const installSharedObjects = async ({ stack }: SuiteContext): Promise<voi
   };
   await stack.kubectl(['apply', '-f', '-'], toListJson([definition, storageClass]));
   await stack.kubectl(['wait', '--for=condition=Established', `crd/${definition.metadata.name}`]);
+  // The API server answers the first requests for a new kind with 429 while it fills its cache. kubectl waits for that.
+  await stack.kubectl(['get', definition.metadata.name, '--all-namespaces']);
 };
 
 /** The stack has no provisioner, so each claim has a volume that is reserved for it. */
