@@ -205,8 +205,6 @@ test('a Helm rollback does not restore a password that an install hook was only 
   return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1', 'in-use', 'pre-install') }, async (team) => {
     const readSecret = () => team.cluster.get('v1', 'Secret', 'shop', 'db') as KubeObject;
     await team.deploy(buildApp('2', 'never-applied', 'pre-install'));
-    // The mock writes install hooks in an upgrade, which Helm does not.
-    editObject(team, readSecret(), (secret) => Object.assign(secret, { data: { PW: btoa('in-use') } }));
     await team.deploy(buildApp('3', 'in-use', 'pre-install,post-upgrade'));
 
     expectStatus(await team.release({ command: 'rollback', helm: 'upgrade shop' }), 'promoted', 'completed', 0);

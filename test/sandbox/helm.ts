@@ -174,7 +174,9 @@ export const createMockHelm = (
       manifest === undefined ? chartObjects : [...parseManifest(manifest), ...chartObjects.filter(getHookEvents)];
     const rendered = { config, objects, status: 'pending-upgrade', description: 'Preparing upgrade' };
     if (args.includes('--dry-run=server')) return { stdout: formatRelease(rendered) };
-    for (const hook of args.includes('--no-hooks') ? [] : rendered.objects.filter(getHookEvents)) {
+    const verb = history.length === 0 ? 'install' : 'upgrade';
+    const hooks = rendered.objects.filter((object) => getHookEvents(object)?.includes(`-${verb}`));
+    for (const hook of args.includes('--no-hooks') ? [] : hooks) {
       deleteReleaseObject(cluster, hook);
       applyReleaseObject(cluster, hook);
     }
