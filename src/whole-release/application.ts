@@ -42,6 +42,7 @@ export interface PendingWatch {
 }
 
 export interface InstalledRevision {
+  readonly number: number;
   readonly release: HelmRelease;
   readonly objects: readonly KubeObject[];
   /** The hooks that Helm runs when it rolls back to this revision. */
@@ -207,7 +208,7 @@ export const createApplication = ({
     const rollbackHooks = await readRollbackHooks(reader, release.value);
     const hooks = await readUpgradeHooks(reader, release.value);
     const installedRevision = {
-      ...{ release: release.value, objects: objects.value, rollbackHooks },
+      ...{ number, release: release.value, objects: objects.value, rollbackHooks },
       configHooks: listConfigHooks(hooks),
       lastingHooks: listLastingHooks(hooks.map((hook) => ({ ...hook, when: 'before' }))),
       allLastingHooks: listLastingHooks(await readAllHooks(reader, release.value)),

@@ -197,6 +197,30 @@ test("a kept hook that stable reads keeps another writer's key through a promoti
   });
 });
 
+test("an undone promotion restores a kept hook, and an empty `data` in the chart leaves other writers' keys", () => {
+  const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
+  const buildApp = (tag: string, data: object | null) => [
+    buildManifest('v1', 'Secret', 'certs', { data }, kept),
+    ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'certs' } }] } }),
+  ];
+  const installed = buildApp('1', { LEVEL: btoa('1'), PW: btoa('first') });
+  return inTeam({ tool: 'helm', inputs: WEB, installed }, async (team) => {
+    const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+    const helm = team.helm as NonNullable<Team['helm']>;
+    const atomic = { helm: 'upgrade shop ./chart --set version=1 --atomic' };
+    await team.deploy(buildApp('2', null), { ...atomic, ...PAUSED });
+    editObject(team, readCerts(), (secret) => Object.assign(secret['data'] as object, { PW: btoa('rotated') }));
+    helm.failure = 'the cluster rejected an object';
+
+    expect((await team.deploy(buildApp('2', null), atomic)).result.status).toBe('rolled-back');
+    expect(readCerts()['data']).toEqual({ LEVEL: btoa('1'), PW: btoa('rotated') });
+
+    helm.failure = null;
+    expectStatus(await team.deploy(buildApp('2', null)), 'promoted', 'completed', 0);
+    expect(readCerts()['data']).toEqual({ PW: btoa('rotated') });
+  });
+});
+
 test('a Helm rollback does not restore a password that an install hook was only rendered with', () => {
   const buildApp = (tag: string, password: string, events: string) => [
     buildManifest('v1', 'Secret', 'db', { data: { PW: btoa(password) } }, { annotations: { 'helm.sh/hook': events } }),

@@ -73,7 +73,8 @@ const mergeIntoLiveObject = (desired: KubeObject, live: KubeObject): KubeObject 
   const writtenFields = parseJsonObject(getObjectAnnotation(live, WRITTEN_FIELDS_ANNOTATION) ?? '');
   // If the chart no longer has `data`, only the keys that the action wrote are removed, because other clients may have
   // added keys.
-  return threeWayMerge(writtenFields, { ...('data' in writtenFields && { data: {} }), ...desired }, live);
+  const hasEmptyData = desired['data'] === null || (desired['data'] === undefined && 'data' in writtenFields);
+  return threeWayMerge(writtenFields, hasEmptyData ? { ...desired, data: {} } : desired, live);
 };
 
 /**

@@ -66,7 +66,7 @@ const findEarlierManifest = ({ namespace, target, entries }: HookRollback, hook:
   if (entry !== undefined) return entry.before === null ? null : hook;
   if (manifest === undefined) return null;
   // An upgrade renders install hooks but does not apply them, so a generated password in one may never have been live.
-  return hook.kind === 'Secret' || hook.kind === 'ConfigMap' ? hook : manifest;
+  return target.number > 1 && (hook.kind === 'Secret' || hook.kind === 'ConfigMap') ? hook : manifest;
 };
 
 /** Returns the lasting hooks that the earlier version had, with the content that they had before the release. */

@@ -19,7 +19,7 @@ import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { isKeptHook, predictTestedHookContent } from './kept-hooks.ts';
 import { loadReleaseObject } from './release-files.ts';
 import type { Task, TaskContext, TaskInput, TaskResult } from './task.ts';
-import { buildTaskKey, createTaskFailure, readLiveObject, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, createTaskFailure, readLiveObject, TASK_DONE, writeWithConflictRetry } from './task.ts';
 
 export const buildConfigBackupRef = (context: TaskContext, { kind, copy }: ConfigCopy): ObjectRef =>
   buildConfigMapOrSecretRef(context, kind, truncateNameWithHash(`${copy}-old`, 253));
@@ -50,6 +50,25 @@ const backUpConfig = async (context: TaskContext, copy: ConfigCopy, original: Ob
   );
 };
 
+/** The copy of a kept hook has the other writers' keys as they were before the canary, so it is merged again. */
+const refreshKeptHookCopy = async (
+  context: TaskContext,
+  copy: ConfigCopy,
+  original: ObjectRef,
+): Promise<TaskResult> => {
+  const live = await readLiveObject(context, original);
+  if (!live.ok) return live.problem;
+  if (live.value === null || !(await isKeptHook(context, original, live.value))) return TASK_DONE;
+  const next = await predictTestedHookContent(context, original, live.value);
+  if (!next.ok) return next.problem;
+  const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.copy);
+  return writeWithConflictRetry(context, ref, (existing) =>
+    existing !== null && getObjectAnnotation(existing, CREATED_BY_ANNOTATION) === context.rolloutId
+      ? buildMergePatchRequest(ref, existing, withConfigDataOf(existing, next.value))
+      : null,
+  );
+};
+
 const writeAnalysedConfig = async (
   context: TaskContext,
   { kind, copy }: ConfigCopy,
@@ -61,12 +80,7 @@ const writeAnalysedConfig = async (
   if (analysed === null)
     return createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
-    if (live !== null) {
-      // The copy has the other writers' keys as they were before the canary.
-      const isKept = await isKeptHook(context, ref, live);
-      const next = isKept ? await predictTestedHookContent(context, ref, live) : ok(analysed);
-      return next.ok ? buildMergePatchRequest(ref, live, withConfigDataOf(live, next.value)) : next.problem;
-    }
+    if (live !== null) return buildMergePatchRequest(ref, live, withConfigDataOf(live, analysed));
     const desired = await loadReleaseObject(context, ref);
     if (!desired.ok) return desired.problem;
     return buildCreateObjectRequest(ref, withHelmOrKubectlOwnershipMetadata(context, desired.value));
@@ -77,6 +91,7 @@ const writeAnalysedConfig = async (
 export const listPromoteChartConfigTasks = (context: TaskContext, copy: ConfigCopy): readonly Task[] => {
   const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.name);
   return [
+    ...(copy.isHook ? [{ key: buildTaskKey('refresh', ref), run: () => refreshKeptHookCopy(context, copy, ref) }] : []),
     { key: buildTaskKey('back-up', ref), run: () => backUpConfig(context, copy, ref) },
     { key: buildTaskKey('promote', ref), run: () => writeAnalysedConfig(context, copy, ref) },
   ];

@@ -1,6 +1,7 @@
 // A hook that must not be deleted is merged with its manifest, because a Job or a person may have written to it too.
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
 import type { PlannedMigration } from '../../model/application.ts';
+import { asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ok } from '../../util/units.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
@@ -27,6 +28,13 @@ export const isKeptHook = async (context: TaskContext, ref: ObjectRef, live: Kub
   return hook !== undefined && (await findReasonToKeepHook(context, hook, live)) !== null;
 };
 
+/** Writes the chart's keys. A key that the chart has dropped is removed, unless another writer has changed its value. */
+const mergeKeys = (earlier: unknown, desired: unknown, live: unknown): UnknownRecord | undefined => {
+  const otherEntries = Object.entries(asRecord(live)).filter(([key, value]) => asRecord(earlier)[key] !== value);
+  const merged = { ...Object.fromEntries(otherEntries), ...asRecord(desired) };
+  return Object.keys(merged).length === 0 ? undefined : merged;
+};
+
 /** Returns a ConfigMap or Secret hook that the canary tests in a copy, as this release will leave it. */
 export const predictTestedHookContent = async (
   context: TaskContext,
@@ -37,7 +45,11 @@ export const predictTestedHookContent = async (
   if (!manifest.ok || live === null) return manifest;
   if (!(await isKeptHook(context, ref, live))) return ok(withHookContent(live, manifest.value));
   const installed = findObjectByRef(await loadInstalledObjects(context, 'configHooks'), ref, context.stable.namespace);
-  // Without an empty `data`, a chart that no longer has any keys would also remove those of other writers.
-  const desired = { ...(live['data'] != null && { data: {} }), ...withStringDataEncoded(manifest.value) };
-  return ok(simulateHelmUpgrade(installed === undefined ? {} : withStringDataEncoded(installed), desired, live));
+  const desired = withStringDataEncoded(manifest.value);
+  const earlier = installed && withStringDataEncoded(installed);
+  const merged = simulateHelmUpgrade({}, desired, live);
+  const [data, binaryData] = ['data', 'binaryData'].map((field) =>
+    mergeKeys(earlier?.[field], desired[field], live[field]),
+  );
+  return ok({ ...merged, data, binaryData });
 };
