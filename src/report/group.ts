@@ -74,10 +74,10 @@ const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): Inl
   return inlineText`🟠 ${weight}, ${'why' in wait ? messageToInlineText(wait.why) : 'waiting for approval'}`;
 };
 
-const describeRatePrecision = ({ mayLackFailures, isLowerBound }: CanaryHarm): string => {
+const describeRatePrecision = ({ mayLackFailures, isLowerBound, failures }: CanaryHarm): string => {
   if (mayLackFailures) return 'at least ';
-  // With too low a total, the rate is too high.
-  return isLowerBound ? 'at most ' : '';
+  // If only successes are missing, the rate is an upper bound.
+  return isLowerBound && failures > 0 ? 'at most ' : '';
 };
 
 /** Builds the table with one row for each Deployment. Returns null for a release of one. */
