@@ -20,7 +20,8 @@ import type { WeightSpan } from '../harness/weight-watch.ts';
 import { buildPresetMetricsInput, expectTraefikPresetResults } from './presets.ts';
 
 const WEIGHTS = [5, 20, 50] as const;
-const LONG_STEP = { weight: 20, interval: '62s' } as const;
+/** The next weight needs no more pods, so this step has only the requests that recur. */
+const LONG_STEP = { weight: 5, interval: '62s' } as const;
 /** The budget for API requests during a step, from docs/decisions/rollout.md. */
 const MAX_API_REQUESTS_PER_MINUTE = 60;
 
