@@ -2,7 +2,6 @@
 // pre-flight checks, and releases that need no canary.
 
 import { createFinding, type Finding, formatNoteLine, formatWarningText } from '../findings/finding.ts';
-import { LAST_RELEASE_ANNOTATION, parseLastReleaseAnnotation } from '../kube/objects/last-release.ts';
 import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../kube/objects/objects.ts';
 import { formatRoleYaml } from '../kube/objects/rbac.ts';
 import { describeApplicationChanges } from '../model/application.ts';
@@ -10,7 +9,6 @@ import type { FirstRelease, RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import { buildRejectionFromFindings } from '../model/rejection.ts';
-import { pickWorkflowRunAttemptFields } from '../model/run-order.ts';
 import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
@@ -19,20 +17,11 @@ import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import type { Application } from '../whole-release/application.ts';
 import { applyWithoutCanary } from '../whole-release/direct.ts';
-import {
-  buildCreateObjectRequest,
-  buildMergePatchRequest,
-  withAddedAnnotations,
-} from '../whole-release/objects/apply.ts';
+import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
 import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
 import type { ApplicationPlan } from '../whole-release/plan/application-plan.ts';
 import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
-import {
-  createApiTimeoutSignal,
-  type TaskContext,
-  type TaskResult,
-  writeWithConflictRetry,
-} from '../whole-release/tasks/task.ts';
+import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
 import { createApplicationLogger } from './application-logger.ts';
 import type { DirectReleasePlan } from './application-preflight.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
@@ -123,6 +112,7 @@ const buildTaskContextWithoutCanary = (
   rolloutId: input.rolloutId,
   readyMs: input.spec.readyTimeoutMs,
   rollout: null,
+  run: input.run,
   members: [],
   log: createApplicationLogger(input),
 });
@@ -184,14 +174,6 @@ export const buildPlanOutcomeWithoutCanary = (
     role: formatRoleYaml(planned.permissions, namespace),
   });
 
-/** Keeps a re-run of this job from undoing the rollback. A rollout writes the same annotation when it ends. */
-const markRollbackAsDone = (context: TaskContext, run: RunInfo): Promise<TaskResult> =>
-  writeWithConflictRetry(context, context.stable, (live) => {
-    const lastRelease = { ...parseLastReleaseAnnotation(live), ...pickWorkflowRunAttemptFields(run), isRollback: true };
-    const annotation = { [LAST_RELEASE_ANNOTATION]: JSON.stringify(lastRelease) };
-    return live && buildMergePatchRequest(context.stable, live, withAddedAnnotations(live, annotation));
-  });
-
 /**
  * Applies all changes of the Helm chart or the manifests at once. The caller must hold the lock, which this function
  * releases.
@@ -201,6 +183,7 @@ export const runReleaseWithoutCanary = async (
   release: DirectReleasePlan,
   namespace: string,
   startedAt: Ms,
+  olderRunWarning: Finding | null,
 ): Promise<JobResult> => {
   const { spec, clock, cancelled } = input;
   const { planned } = release;
@@ -208,12 +191,12 @@ export const runReleaseWithoutCanary = async (
   const logWarning = createApplicationLogger(input, 'warning');
   const explanation = explainWhyNoCanary(planned);
   for (const line of [explanation, ...describeApplicationChanges(planned.plan)]) context.log(line);
-  for (const finding of planned.warnings) {
+  const findings = olderRunWarning === null ? [...planned.warnings] : [olderRunWarning, ...planned.warnings];
+  for (const finding of findings) {
     if (finding.severity === 'note') context.log(formatNoteLine(finding));
     else logWarning(formatWarningText(finding));
   }
 
-  const findings = [...planned.warnings];
   const reportLeftOver = (note: string): void => {
     const [message = '', ...command] = note.split('\n');
     findings.push(createFinding('application-left-over', planned.plan.via, message, command.join('\n') || null));
@@ -222,8 +205,6 @@ export const runReleaseWithoutCanary = async (
   const failure = await runWhileHoldingLease(input, (lockLoss) =>
     applyWithoutCanary(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
-
-  if (failure === null && spec.command === 'rollback') await markRollbackAsDone(context, input.run);
 
   const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {
     const times = { startedAt, finishedAt: clock.now() };

@@ -112,7 +112,8 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
 
   // Release the new version. Only a change to the pods of an existing Deployment gets a canary.
   if (preflight.kind === 'first') return runFirstRelease(input, preflight, subject);
-  if (preflight.kind === 'direct') return runReleaseWithoutCanary(input, preflight, namespace, startedAt);
+  if (preflight.kind === 'direct')
+    return runReleaseWithoutCanary(input, preflight, namespace, startedAt, recovery.warning);
   const reservationProblem = await reserveDeployments(input, input.spec.group ?? []);
   if (reservationProblem !== null) {
     await releaseLock(input, 'delete');

@@ -1,5 +1,6 @@
 // One entry of a Deployment's release history. Later versions read these fields, so they are never renamed.
 import { z } from 'zod';
+import { isRollbackPlan } from '../model/application.ts';
 import { listMembers } from '../model/group.ts';
 import type { RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
@@ -52,7 +53,8 @@ export const buildReleaseRecords = (outcome: RunOutcome, currentRun: RunInfo): r
     const { deployment, images } = outcome.subject;
     const version = [...new Set(images.map(formatShortImageVersion))].join(', ');
     const sharedFields = buildSharedFields(currentRun, outcome.times.startedAt, outcome.times.finishedAt);
-    return [{ id: outcome.rolloutId, deployment, version, images, isRollback: false, ...sharedFields }];
+    const isRollback = outcome.application !== undefined && isRollbackPlan(outcome.application);
+    return [{ id: outcome.rolloutId, deployment, version, images, isRollback, ...sharedFields }];
   }
   if (outcome.kind !== 'finished' || outcome.rollout.finishedAt === null || status === 'paused') return [];
   const { startedAt, finishedAt } = outcome.rollout;

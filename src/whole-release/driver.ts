@@ -90,7 +90,8 @@ export const createApplicationDriver = (application: Application): ApplicationDr
     const { application: plan, namespace, deployment, rolloutId } = rollout.target;
     if (plan === undefined) return null;
     const stable = createObjectRef(DEPLOYMENT, namespace, deployment);
-    return { application, plan, stable, rolloutId, readyMs: rollout.timings.readyMs, rollout, members, log };
+    const { timings, run } = rollout;
+    return { application, plan, stable, rolloutId, readyMs: timings.readyMs, rollout, run, members, log };
   };
   return {
     advance: async (rollout, step, { isWanted, log, members }) => {

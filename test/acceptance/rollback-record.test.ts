@@ -13,7 +13,6 @@ import {
   buildShopWithSearch,
 } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
-import { buildNumberedRun } from './lifecycle.ts';
 import { expectStatus } from './rollout-control.ts';
 import { editObject, inTeam, listObjectNames, TEAM_TOOLS, type Team } from './team.ts';
 
@@ -237,20 +236,6 @@ test('a Helm rollback skips a failed upgrade that changed nothing', () =>
     team.helm?.history.push({ revision: 3, status: 'failed', description, config: {}, objects: buildApp('3') });
 
     expectStatus(await rollBack(team), 'promoted', 'completed', 0);
-    expect(team.readTags('web', 'worker')).toEqual(['1', '1']);
-  }));
-
-test('a re-run of a rollback that needed no canary does not undo it', () =>
-  inTeam({ tool: 'apply', inputs: WEB, installed: buildApp('1') }, async (team) => {
-    await team.deploy([...buildApp('1').slice(0, -1), ...buildApp('2').slice(-1)]);
-    await team.release({ command: 'rollback' }, buildNumberedRun(42));
-
-    expectStatus(
-      await team.release({ command: 'rollback' }, buildNumberedRun(42, { attempt: 2 })),
-      'unchanged',
-      'already-running',
-      0,
-    );
     expect(team.readTags('web', 'worker')).toEqual(['1', '1']);
   }));
 

@@ -184,9 +184,10 @@ const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => 
 /** After a rollback of the last release, each workload that this release changed has its earlier images again. */
 const checkRollbackTarget = (record: WorldRecord, run: RecordedRun, state: ClusterState): string[] => {
   if (run.inputs['command'] !== 'rollback' || run.inputs['image'] || run.inputs['to']) return [];
-  const undone = record.runs.findLast(
-    ({ endedAt, outputs }) => endedAt <= run.startedAt && outputs['status'] === 'promoted',
-  );
+  // A rollback that was killed after its last change has no status, and its re-run ends as `unchanged`.
+  const hasReleased = ({ inputs, outputs: { status } }: RecordedRun): boolean =>
+    status === 'promoted' || (status === 'unchanged' && inputs['command'] === 'rollback');
+  const undone = record.runs.findLast((other) => other.endedAt <= run.startedAt && hasReleased(other));
   const [release] = undone === undefined ? [] : listClaimedReleases(undone);
   if (undone === undefined || release === undefined || undone.inputs['command'] === 'rollback') return [];
   const before = readClusterState(record, getReleaseStart(undone, release.rollout));

@@ -20,7 +20,7 @@ import { mapInBatches } from '../../util/batches.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { readCreatingRolloutId } from '../objects/apply.ts';
-import { readRecordToUndo } from '../objects/record.ts';
+import { listRollbackRecordNames, readRecordToUndo } from '../objects/record.ts';
 import { refersToObject } from '../objects/references.ts';
 import { withDataPreserved } from '../objects/retention.ts';
 import { workloadReadsConfig } from '../objects/workloads.ts';
@@ -118,8 +118,11 @@ const listDeploymentsReleasedApart = (
 ): readonly string[] => {
   const wasWritten = (name: string): boolean =>
     objects.some(({ ref, writes }) => ref.kind === DEPLOYMENT.kind && ref.name === name && writes.length > 0);
+  // A rollback marks one Deployment after another as complete, and can be killed between them.
+  const hasCompletedOpenRollback = (live: KubeObject): boolean =>
+    record.openRollback?.records.some(({ name }) => listRollbackRecordNames(live).includes(name)) === true;
   return deployments
-    .filter((live) => readRecordToUndo(live)?.digest !== record.digest)
+    .filter((live) => readRecordToUndo(live)?.digest !== record.digest && !hasCompletedOpenRollback(live))
     .map(({ metadata }) => metadata.name)
     .filter((name) => listNamedDeployments(spec).includes(name))
     .filter((name) => record.group?.includes(name) || !wasWritten(name));

@@ -1,6 +1,10 @@
 // The task that describes the release in an annotation on stable. See objects/record.ts.
 
-import { RELEASE_RECORD_ANNOTATION } from '../../kube/objects/last-release.ts';
+import {
+  LAST_RELEASE_ANNOTATION,
+  parseLastReleaseAnnotation,
+  RELEASE_RECORD_ANNOTATION,
+} from '../../kube/objects/last-release.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import {
   type ApplicationChange,
@@ -9,6 +13,7 @@ import {
   type ReleaseRecord,
   type RollbackRecordRef,
 } from '../../model/application.ts';
+import { pickWorkflowRunAttemptFields } from '../../model/run-order.ts';
 import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
 import {
   computePodTemplateDigest,
@@ -113,6 +118,21 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
   };
 };
 
+/**
+ * A release without a canary has no saved state. So the patch that completes it also names its run, or a re-run after a
+ * kill between two patches would undo a finished rollback. A rollout writes this annotation when it ends.
+ */
+const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject): Record<string, string> => {
+  const { templateOnlyAt, abandoned, profile } = parseLastReleaseAnnotation(live);
+  const text = JSON.stringify({
+    ...pickWorkflowRunAttemptFields(run),
+    ...(isRollbackPlan(plan) && { isRollback: true }),
+    ...{ templateOnlyAt, abandoned, profile },
+  });
+  const isUnchanged = text === (getObjectAnnotation(live, LAST_RELEASE_ANNOTATION) ?? '{}');
+  return isUnchanged ? {} : { [LAST_RELEASE_ANNOTATION]: text };
+};
+
 const writeReleaseRecords = async (context: TaskContext, isComplete: boolean): Promise<TaskResult> => {
   const { plan, stable, rolloutId } = context;
   const index = await readLiveObject(context, buildRollbackRecordRef(stable, rolloutId));
@@ -129,8 +149,10 @@ const writeReleaseRecords = async (context: TaskContext, isComplete: boolean): P
     return (isRollbackPlan(plan) ? buildOpenRollbackRecord : buildReleaseRecord)(context, live, attempt);
   };
   // The next release reads the first Deployment's record, so that one is written last.
-  for (const name of plan.group?.toReversed() ?? [stable.name]) {
+  const names = plan.group ?? [stable.name];
+  for (const name of names.toReversed()) {
     const ref = { ...stable, name };
+    const endsRelease = isComplete && context.rollout === null && name === names[0];
     const result = await writeWithConflictRetry(context, ref, (live) => {
       // A job that repeats this task would take the completed record for that of an earlier release.
       const record = parseReleaseRecord(live);
@@ -139,8 +161,11 @@ const writeReleaseRecords = async (context: TaskContext, isComplete: boolean): P
         (record?.isComplete && record.rollbackRecords?.some((other) => other.name === index.value?.metadata.name))
       )
         return null;
-      const annotation = { [RELEASE_RECORD_ANNOTATION]: JSON.stringify(buildRecord(live)) };
-      return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotation));
+      const annotations = {
+        [RELEASE_RECORD_ANNOTATION]: JSON.stringify(buildRecord(live)),
+        ...(endsRelease && buildLastReleaseAnnotation(context, live)),
+      };
+      return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));
     });
     if (result.kind !== 'done') return result;
   }

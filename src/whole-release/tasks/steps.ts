@@ -126,8 +126,11 @@ const listHelmTasks = (context: TaskContext): readonly Task[] => {
   const changes = context.plan.changes.filter(
     ({ action, when }) => when !== 'before' && action !== 'create' && action !== 'restart',
   );
+  // Without a canary there is no saved state, so only this record stops the next run from reversing Helm's rollback.
+  const opensRollback = context.rollout === null && helm.rollbackTo !== undefined;
   return [
     ...listSaveReplacedObjectsTasks(context, 'upgrade', listChangeWrites(context, changes)),
+    ...(opensRollback ? [buildWriteReleaseRecordTask(context, false)] : []),
     buildHandOverTask(context, 'promote'),
     ...listHelmUpgradeTasks(context, helm),
   ];

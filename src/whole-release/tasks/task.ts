@@ -4,6 +4,7 @@ import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/obj
 import type { ApplicationProgress, PlannedApplication } from '../../model/application.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Reason, ReasonCode } from '../../model/reason.ts';
+import type { RunAttempt } from '../../model/run-order.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { Application } from '../application.ts';
@@ -17,6 +18,8 @@ export interface TaskContext {
   readonly readyMs: Ms;
   /** The rollout's plan, or null for a release without a canary. */
   readonly rollout: Plan | null;
+  /** The workflow run that started the release. */
+  readonly run: RunAttempt;
   /** The plans of all Deployments that have a canary, including this rollout's. */
   readonly members: readonly Plan[];
   readonly log: (text: string) => void;

@@ -88,6 +88,14 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     ],
   },
   {
+    name: 'killed-after-rollback',
+    tools: APPLY_AND_HELM,
+    steps: [
+      release(1, { tag: PLAIN_VERSION.tag, apiTag: PLAIN_VERSION.apiTag }),
+      { kind: 'rollback', kill: { at: /^DELETE configmaps\/web-rollback-/, sweep: true, again: 're-run' } },
+    ],
+  },
+  {
     name: 'killed-then-api',
     tools: HELM,
     layout: { services: ['web', 'api'] },
