@@ -221,6 +221,24 @@ test("an undone promotion restores a kept hook, and an empty `data` in the chart
   });
 });
 
+test('a kept hook keeps a key that is written just before its promotion', () => {
+  const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
+  const buildApp = (tag: string) => [
+    buildManifest('v1', 'Secret', 'certs', { data: { LEVEL: btoa(tag) } }, kept),
+    ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'certs' } }] } }),
+  ];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+    const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+    team.cluster.context.store.listeners.add(({ type, object }) => {
+      const isBackup = type === 'ADDED' && object.metadata.name.endsWith('-old');
+      if (isBackup) editObject(team, readCerts(), ({ data }) => Object.assign(data as object, { CERT: btoa('new') }));
+    });
+
+    expectStatus(await team.deploy(buildApp('2')), 'promoted', 'completed', 0);
+    expect(readCerts()['data']).toEqual({ LEVEL: btoa('2'), CERT: btoa('new') });
+  });
+});
+
 test('a Helm rollback does not restore a password that an install hook was only rendered with', () => {
   const buildApp = (tag: string, password: string, events: string) => [
     buildManifest('v1', 'Secret', 'db', { data: { PW: btoa(password) } }, { annotations: { 'helm.sh/hook': events } }),

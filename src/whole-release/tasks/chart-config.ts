@@ -5,7 +5,7 @@ import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import type { ConfigCopy } from '../../model/application.ts';
-import { ok } from '../../util/units.ts';
+import { ok, problem } from '../../util/units.ts';
 import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
@@ -19,7 +19,7 @@ import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { isKeptHook, predictTestedHookContent } from './kept-hooks.ts';
 import { loadReleaseObject } from './release-files.ts';
 import type { Task, TaskContext, TaskInput, TaskResult } from './task.ts';
-import { buildTaskKey, createTaskFailure, readLiveObject, TASK_DONE, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, createTaskFailure, readLiveObject, writeWithConflictRetry } from './task.ts';
 
 export const buildConfigBackupRef = (context: TaskContext, { kind, copy }: ConfigCopy): ObjectRef =>
   buildConfigMapOrSecretRef(context, kind, truncateNameWithHash(`${copy}-old`, 253));
@@ -50,23 +50,24 @@ const backUpConfig = async (context: TaskContext, copy: ConfigCopy, original: Ob
   );
 };
 
-/** The copy of a kept hook has the other writers' keys as they were before the canary, so it is merged again. */
+/**
+ * The copy of a kept hook has the other writers' keys as they were before the canary, so it is merged again. The copy
+ * gets the result first, because a revert compares the hook with it.
+ */
 const refreshKeptHookCopy = async (
   context: TaskContext,
-  copy: ConfigCopy,
-  original: ObjectRef,
-): Promise<TaskResult> => {
-  const live = await readLiveObject(context, original);
-  if (!live.ok) return live.problem;
-  if (live.value === null || !(await isKeptHook(context, original, live.value))) return TASK_DONE;
-  const next = await predictTestedHookContent(context, original, live.value);
-  if (!next.ok) return next.problem;
-  const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.copy);
-  return writeWithConflictRetry(context, ref, (existing) =>
-    existing !== null && getObjectAnnotation(existing, CREATED_BY_ANNOTATION) === context.rolloutId
-      ? buildMergePatchRequest(ref, existing, withConfigDataOf(existing, next.value))
-      : null,
+  copyRef: ObjectRef,
+  hookRef: ObjectRef,
+  liveHook: KubeObject,
+): Promise<TaskInput<KubeObject>> => {
+  const next = await predictTestedHookContent(context, hookRef, liveHook);
+  if (!next.ok) return next;
+  const result = await writeWithConflictRetry(
+    context,
+    copyRef,
+    (copy) => copy && buildMergePatchRequest(copyRef, copy, withConfigDataOf(copy, next.value)),
   );
+  return result.kind === 'done' ? next : problem(result);
 };
 
 const writeAnalysedConfig = async (
@@ -74,13 +75,18 @@ const writeAnalysedConfig = async (
   { kind, copy }: ConfigCopy,
   ref: ObjectRef,
 ): Promise<TaskResult> => {
-  const liveCopy = await readOwnConfigCopy(context, buildConfigMapOrSecretRef(context, kind, copy));
+  const copyRef = buildConfigMapOrSecretRef(context, kind, copy);
+  const liveCopy = await readOwnConfigCopy(context, copyRef);
   if (!liveCopy.ok) return liveCopy.problem;
   const analysed = liveCopy.value;
   if (analysed === null)
     return createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
-    if (live !== null) return buildMergePatchRequest(ref, live, withConfigDataOf(live, analysed));
+    if (live !== null) {
+      const isKept = await isKeptHook(context, ref, live);
+      const next = isKept ? await refreshKeptHookCopy(context, copyRef, ref, live) : ok(analysed);
+      return next.ok ? buildMergePatchRequest(ref, live, withConfigDataOf(live, next.value)) : next.problem;
+    }
     const desired = await loadReleaseObject(context, ref);
     if (!desired.ok) return desired.problem;
     return buildCreateObjectRequest(ref, withHelmOrKubectlOwnershipMetadata(context, desired.value));
@@ -91,7 +97,6 @@ const writeAnalysedConfig = async (
 export const listPromoteChartConfigTasks = (context: TaskContext, copy: ConfigCopy): readonly Task[] => {
   const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.name);
   return [
-    ...(copy.isHook ? [{ key: buildTaskKey('refresh', ref), run: () => refreshKeptHookCopy(context, copy, ref) }] : []),
     { key: buildTaskKey('back-up', ref), run: () => backUpConfig(context, copy, ref) },
     { key: buildTaskKey('promote', ref), run: () => writeAnalysedConfig(context, copy, ref) },
   ];
