@@ -131,10 +131,13 @@ const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<Rec
   let { warning } = recovery;
   for (const deployment of listNamedDeployments(input.spec)) {
     const previousRelease = await readStableLastRelease(input, namespace, deployment);
+    const { withoutCanary = {} } = previousRelease;
     const skipOutcome =
-      rejectIfNewerRunExists(input, previousRelease, subject) ?? skipRepeatedRollback(input, previousRelease, subject);
+      rejectIfNewerRunExists(input, withoutCanary, subject) ??
+      rejectIfNewerRunExists(input, previousRelease, subject) ??
+      skipRepeatedRollback(input, previousRelease, subject);
     if (skipOutcome !== null) return { kind: 'ended', result: toJobResult(skipOutcome) };
-    warning ??= buildOlderRunWarning(input, previousRelease);
+    warning ??= buildOlderRunWarning(input, withoutCanary) ?? buildOlderRunWarning(input, previousRelease);
   }
 
   if (input.spec.command === 'run') {

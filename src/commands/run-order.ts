@@ -5,7 +5,7 @@ import type { Finding } from '../findings/finding.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
 import { buildRejectedRunOutcome } from '../model/rejection.ts';
-import { isLaterAttemptOfStep, type RunAttempt } from '../model/run-order.ts';
+import { isLaterAttemptOfStep, isSameWorkflowRun, type RunAttempt } from '../model/run-order.ts';
 import type { Spec } from '../model/spec.ts';
 import { checkWorkflowRunOrder } from '../rules/run-order.ts';
 
@@ -51,6 +51,9 @@ export const skipRepeatedRollback = (
 ): RunOutcome | null => {
   if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isLaterAttemptOfStep(run, lastRelease))
     return null;
+  // A re-run of all jobs releases the version again before it gets to the rollback.
+  const { withoutCanary = {}, attempt = 1 } = lastRelease;
+  if (isSameWorkflowRun(run, withoutCanary) && (withoutCanary.attempt ?? 1) > attempt) return null;
   const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
   return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
 };

@@ -327,7 +327,10 @@ export const releaseRecordSchema = z.object({
   revisions: z.object({ own: countSchema, earlier: countSchema }).exactOptional(),
   /** Each attempt of the release saves one record of the objects that it replaces. Version 1.0.0 saved none. */
   rollbackRecords: z.array(rollbackRecordRefSchema).exactOptional(),
-  /** Set while a rollback of this release has updated stable, and has not completed. The next rollback completes it. */
+  /**
+   * Set while a rollback of this release has not completed. The next rollback completes it. If `isComplete` is set too,
+   * Helm was about to start, and only its history shows whether it did.
+   */
   openRollback: z
     .object({ records: z.array(rollbackRecordRefSchema), revision: countSchema.exactOptional() })
     .exactOptional(),

@@ -94,7 +94,7 @@ export const applyWithoutCanary = async (
       if (reason?.code === 'migration-failed') reason = { ...reason, code: 'release-incomplete' };
     } else if (reason.code !== 'lock-lost') {
       // Records the failure, so that the next release does not use a failed first install as its stable baseline.
-      await buildWriteReleaseRecordTask(context, false).run(0);
+      await buildWriteReleaseRecordTask(context, 'record').run(0);
     }
   }
 

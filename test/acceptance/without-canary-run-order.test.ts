@@ -19,13 +19,13 @@ const buildApp = (workerTag: string) => [
 
 const buildRollbackInputs = ({ helm }: Team) => ({ command: 'rollback', ...(helm && { helm: 'upgrade shop' }) });
 
-/** Kills the runner just before this write. Returns false if the rollback ended first. */
-const killRollbackAtWrite = async (team: Team, writeNumber: number): Promise<boolean> => {
+/** Kills the runner just before the first write that is due. Returns false if the rollback ended first. */
+const killRollbackAtWrite = async (team: Team, isDue: (writeCount: number) => boolean): Promise<boolean> => {
   const die = new AbortController();
   let writeCount = 0;
   const matches = ({ verb, resource, dryRun }: AuditEntry): boolean => {
     const isWrite = ['create', 'update', 'patch', 'delete'].includes(verb) && !/leases|reviews/.test(resource);
-    if (!isWrite || dryRun || ++writeCount !== writeNumber) return false;
+    if (!isWrite || dryRun || !isDue(++writeCount)) return false;
     die.abort();
     return true;
   };
@@ -45,7 +45,7 @@ describe.each(sampleCombinations(TEAM_TOOLS, SERVICE_LISTS, (tool, deployment) =
       for (let writeNumber = 1, wasKilled = true; wasKilled; writeNumber += 1)
         await inTeam(options, async (team) => {
           await team.deploy(buildApp('2'));
-          wasKilled = await killRollbackAtWrite(team, writeNumber);
+          wasKilled = await killRollbackAtWrite(team, (count) => count === writeNumber);
 
           const rerun = await team.release(buildRollbackInputs(team), buildNumberedRun(42, RERUN));
 
@@ -71,6 +71,54 @@ describe.each(sampleCombinations(TEAM_TOOLS, SERVICE_LISTS, (tool, deployment) =
       }));
   },
 );
+
+describe('after a Helm rollback that was killed just before Helm', () => {
+  const afterKill = (body: (team: Team) => Promise<void>) =>
+    inTeam({ tool: 'helm', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {
+      await team.deploy(buildApp('2'));
+      const isOnRecord = () => JSON.stringify(team.object('Deployment', 'web').metadata).includes('openRollback');
+      expect([await killRollbackAtWrite(team, isOnRecord), team.helm?.history.length]).toEqual([true, 2]);
+      await body(team);
+    });
+
+  test('a push of the same files is no release, so the next rollback still undoes the last one', () =>
+    afterKill(async (team) => {
+      expectStatus(await team.deploy(buildApp('2')), 'unchanged', 'already-running', 0);
+      await team.release(buildRollbackInputs(team));
+
+      expect(team.readTags('worker')).toEqual(['1']);
+    }));
+
+  test('a second rollback undoes the rollback of an `image` release, and not the chart', () =>
+    afterKill(async (team) => {
+      await team.release({ image: 'registry.example/web:3' });
+      await team.release(buildRollbackInputs(team));
+      await team.release(buildRollbackInputs(team));
+
+      expect(team.readTags('web', 'worker')).toEqual(['3', '2']);
+    }));
+});
+
+test("a release without a canary does not count as the promotion of its run's canary", () =>
+  inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {
+    await team.deploy(buildApp('2'), {}, buildNumberedRun(42, { job: 'config' }));
+    await team.release({ image: 'registry.example/web:2', until: '50' }, buildNumberedRun(42));
+    await team.release({ command: 'abort' });
+
+    const promote = await team.release({ command: 'promote' }, buildNumberedRun(42, { job: 'approve' }));
+
+    expect([promote.code, promote.outputs['status']]).toEqual([1, 'rejected']);
+  }));
+
+test('a re-run of a release and its rollback rolls back again', () =>
+  inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {
+    for (const attempt of [1, 2]) {
+      await team.deploy(buildApp('2'), {}, buildNumberedRun(42, { attempt }));
+      await team.release({ command: 'rollback' }, buildNumberedRun(42, { attempt, job: 'undo' }));
+
+      expect(team.readTags('worker')).toEqual(['1']);
+    }
+  }));
 
 test('the history tells a rollback from a release', () =>
   inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {

@@ -14,6 +14,8 @@ export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 export interface LastRelease extends RunAttempt {
   /** True if the last release was made by `command: rollback`. */
   readonly isRollback?: true;
+  /** The run of a later release that needed no canary. It counts only for the order of runs. */
+  readonly withoutCanary?: RunAttempt;
   /** When a release of only the pod template was promoted on top of a Helm chart or a whole release. */
   readonly templateOnlyAt?: number;
   /** The ReplicaSets of a later promotion that was undone. `command: rollback` never returns to these ReplicaSets. */
@@ -38,8 +40,10 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
   const abandoned = asArray(fields['abandoned']).filter((name) => typeof name === 'string');
   const profile = serviceProfileSchema.safeParse(fields['profile']);
   const templateOnlyAt = asCount(fields['templateOnlyAt']);
+  const withoutCanary = parseRunAttempt(asRecord(fields['withoutCanary']));
   return {
     ...parseRunAttempt(fields),
+    ...(withoutCanary.order !== undefined && { withoutCanary }),
     ...(templateOnlyAt !== null && { templateOnlyAt }),
     ...(profile.success && { profile: profile.data }),
     ...(fields['isRollback'] === true && { isRollback: true }),

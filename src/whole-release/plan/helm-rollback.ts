@@ -67,7 +67,7 @@ export const wasReleasedOutsideHelm = async (planning: PlanningContext, helm: He
   const latest = history.ok ? history.value.at(-1) : undefined;
   if (stable === null || spec.group !== undefined || latest?.status !== 'deployed') return false;
   const record = readReleaseRecord(stable);
-  if (record?.via === 'helm' && record.openRollback !== undefined) return false;
+  if (record?.via === 'helm' && record.openRollback !== undefined && record.isComplete !== true) return false;
   const followersAt = record?.via === 'followers' ? record.promotedAt : undefined;
   if (Math.max(parseLastReleaseAnnotation(stable).templateOnlyAt ?? 0, followersAt ?? 0) > latest.updatedAt)
     return true;

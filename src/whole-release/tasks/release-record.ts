@@ -78,6 +78,13 @@ const buildOpenRollbackRecord = (context: TaskContext, live: KubeObject, attempt
   return { ...record, ...describeStable(context, live), openRollback };
 };
 
+/** Helm has not changed anything yet, and may never start. So a release that was complete stays complete. */
+const buildAnnouncedRollbackRecord = (context: TaskContext, live: KubeObject, attempt: Attempt): ReleaseRecord => {
+  const record = readReleaseRecord(live);
+  const isComplete = record === null || record.isComplete === true;
+  return { ...buildOpenRollbackRecord(context, live, attempt), ...(isComplete && { isComplete }) };
+};
+
 /** If a release is run again to complete it, the changes of the first attempt stay on record. */
 const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Attempt): ReleaseRecord => {
   const { via, digest, isFirst, changes, migrations, keptConfig, staleReaders, previousBuilds, helm } = context.plan;
@@ -123,17 +130,17 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
  * kill between two patches would undo a finished rollback. A rollout writes this annotation when it ends.
  */
 const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject): Record<string, string> => {
-  const { templateOnlyAt, abandoned, profile } = parseLastReleaseAnnotation(live);
-  const text = JSON.stringify({
-    ...pickWorkflowRunAttemptFields(run),
-    ...(isRollbackPlan(plan) && { isRollback: true }),
-    ...{ templateOnlyAt, abandoned, profile },
-  });
-  const isUnchanged = text === (getObjectAnnotation(live, LAST_RELEASE_ANNOTATION) ?? '{}');
-  return isUnchanged ? {} : { [LAST_RELEASE_ANNOTATION]: text };
+  if (run.order === undefined) return {};
+  const attempt = pickWorkflowRunAttemptFields(run);
+  const fields = isRollbackPlan(plan) ? { ...attempt, isRollback: true } : { withoutCanary: attempt };
+  return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...parseLastReleaseAnnotation(live), ...fields }) };
 };
 
-const writeReleaseRecords = async (context: TaskContext, isComplete: boolean): Promise<TaskResult> => {
+/** The moments at which a release writes its record. Each name is also the key of its task. */
+type RecordStage = 'announce-rollback' | 'record' | 'complete';
+
+const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Promise<TaskResult> => {
+  const isComplete = stage === 'complete';
   const { plan, stable, rolloutId } = context;
   const index = await readLiveObject(context, buildRollbackRecordRef(stable, rolloutId));
   if (!index.ok) return index.problem;
@@ -146,6 +153,7 @@ const writeReleaseRecords = async (context: TaskContext, isComplete: boolean): P
   };
   const buildRecord = (live: KubeObject): ReleaseRecord => {
     if (isComplete) return { ...buildReleaseRecord(context, live, attempt), isComplete };
+    if (stage === 'announce-rollback') return buildAnnouncedRollbackRecord(context, live, attempt);
     return (isRollbackPlan(plan) ? buildOpenRollbackRecord : buildReleaseRecord)(context, live, attempt);
   };
   // The next release reads the first Deployment's record, so that one is written last.
@@ -172,7 +180,7 @@ const writeReleaseRecords = async (context: TaskContext, isComplete: boolean): P
   return TASK_DONE;
 };
 
-export const buildWriteReleaseRecordTask = (context: TaskContext, isComplete: boolean): Task => ({
-  key: isComplete ? 'complete' : 'record',
-  run: () => writeReleaseRecords(context, isComplete),
+export const buildWriteReleaseRecordTask = (context: TaskContext, stage: RecordStage): Task => ({
+  key: stage,
+  run: () => writeReleaseRecords(context, stage),
 });

@@ -127,10 +127,10 @@ const listHelmTasks = (context: TaskContext): readonly Task[] => {
     ({ action, when }) => when !== 'before' && action !== 'create' && action !== 'restart',
   );
   // Without a canary there is no saved state, so only this record stops the next run from reversing Helm's rollback.
-  const opensRollback = context.rollout === null && helm.rollbackTo !== undefined;
+  const announcesRollback = context.rollout === null && helm.rollbackTo !== undefined;
   return [
     ...listSaveReplacedObjectsTasks(context, 'upgrade', listChangeWrites(context, changes)),
-    ...(opensRollback ? [buildWriteReleaseRecordTask(context, false)] : []),
+    ...(announcesRollback ? [buildWriteReleaseRecordTask(context, 'announce-rollback')] : []),
     buildHandOverTask(context, 'promote'),
     ...listHelmUpgradeTasks(context, helm),
   ];
@@ -181,7 +181,7 @@ const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): r
  * because one may need another to become ready.
  */
 const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationProgress): readonly Task[] => {
-  const recordTask = buildWriteReleaseRecordTask(context, false);
+  const recordTask = buildWriteReleaseRecordTask(context, 'record');
   if (failure !== undefined) return [recordTask];
 
   const { via, unrestored, helm } = context.plan;
@@ -223,7 +223,7 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
       .map((change) => buildApplyChangeTask(context, change)),
     ...listMigrationPhaseTasks(context, 'after'),
     ...failureTasks,
-    buildWriteReleaseRecordTask(context, true),
+    buildWriteReleaseRecordTask(context, 'complete'),
   ];
 };
 
