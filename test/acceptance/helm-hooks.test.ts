@@ -221,23 +221,34 @@ test("an undone promotion restores a kept hook, and an empty `data` in the chart
   });
 });
 
-test('a kept hook keeps a key that is written just before its promotion', () => {
-  const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
-  const buildApp = (tag: string) => [
-    buildManifest('v1', 'Secret', 'certs', { data: { LEVEL: btoa(tag) } }, kept),
-    ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'certs' } }] } }),
-  ];
-  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
-    const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
-    team.cluster.context.store.listeners.add(({ type, object }) => {
-      const isBackup = type === 'ADDED' && object.metadata.name.endsWith('-old');
-      if (isBackup) editObject(team, readCerts(), ({ data }) => Object.assign(data as object, { CERT: btoa('new') }));
-    });
+test.each([
+  { status: 'promoted', failure: null, level: '2' },
+  { status: 'rolled-back', failure: 'the cluster rejected an object', level: '1' },
+])(
+  'a kept hook keeps a key that is written just before a promotion that ends as $status',
+  ({ status, failure, level }) => {
+    const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
+    const buildApp = (tag: string) => [
+      buildManifest('v1', 'Secret', 'certs', { data: { LEVEL: btoa(tag) } }, kept),
+      ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'certs' } }] } }),
+    ];
+    return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+      const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+      const addCert = () =>
+        editObject(team, readCerts(), ({ data }) => Object.assign(data as object, { CERT: btoa('new') }));
+      team.cluster.context.store.listeners.add(({ type, object }) => {
+        // The audit would take a write during the action's own request for the action's.
+        if (type === 'ADDED' && object.metadata.name.endsWith('-old')) setImmediate(addCert);
+      });
+      Object.assign(team.helm ?? {}, { failure });
 
-    expectStatus(await team.deploy(buildApp('2')), 'promoted', 'completed', 0);
-    expect(readCerts()['data']).toEqual({ LEVEL: btoa('2'), CERT: btoa('new') });
-  });
-});
+      const run = await team.deploy(buildApp('2'), { helm: 'upgrade shop ./chart --set version=1 --atomic' });
+
+      expect(run.result.status).toBe(status);
+      expect(readCerts()['data']).toEqual({ LEVEL: btoa(level), CERT: btoa('new') });
+    });
+  },
+);
 
 test('a Helm rollback does not restore a password that an install hook was only rendered with', () => {
   const buildApp = (tag: string, password: string, events: string) => [

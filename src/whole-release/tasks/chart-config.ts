@@ -19,7 +19,7 @@ import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { isKeptHook, predictTestedHookContent } from './kept-hooks.ts';
 import { loadReleaseObject } from './release-files.ts';
 import type { Task, TaskContext, TaskInput, TaskResult } from './task.ts';
-import { buildTaskKey, createTaskFailure, readLiveObject, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, createTaskFailure, readLiveObject, TASK_DONE, writeWithConflictRetry } from './task.ts';
 
 export const buildConfigBackupRef = (context: TaskContext, { kind, copy }: ConfigCopy): ObjectRef =>
   buildConfigMapOrSecretRef(context, kind, truncateNameWithHash(`${copy}-old`, 253));
@@ -50,33 +50,36 @@ const backUpConfig = async (context: TaskContext, copy: ConfigCopy, original: Ob
   );
 };
 
+const overwriteOwnConfig = (context: TaskContext, ref: ObjectRef, source: KubeObject): Promise<TaskResult> =>
+  writeWithConflictRetry(context, ref, (own) =>
+    own !== null && getObjectAnnotation(own, CREATED_BY_ANNOTATION) === context.rolloutId
+      ? buildMergePatchRequest(ref, own, withConfigDataOf(own, source))
+      : null,
+  );
+
 /**
- * The copy of a kept hook has the other writers' keys as they were before the canary, so it is merged again. The copy
- * gets the result first, because a revert compares the hook with it.
+ * Other writers may have changed a kept hook since it was copied, so it is merged again. A revert compares the hook with
+ * the copy and restores the backup, so both are updated first.
  */
-const refreshKeptHookCopy = async (
+const mergeKeptHookAgain = async (
   context: TaskContext,
-  copyRef: ObjectRef,
+  copy: ConfigCopy,
   hookRef: ObjectRef,
   liveHook: KubeObject,
 ): Promise<TaskInput<KubeObject>> => {
   const next = await predictTestedHookContent(context, hookRef, liveHook);
   if (!next.ok) return next;
-  const result = await writeWithConflictRetry(
-    context,
-    copyRef,
-    (copy) => copy && buildMergePatchRequest(copyRef, copy, withConfigDataOf(copy, next.value)),
-  );
+  const isPromoted = serializeConfigData(liveHook) === serializeConfigData(next.value);
+  let result = isPromoted
+    ? TASK_DONE
+    : await overwriteOwnConfig(context, buildConfigBackupRef(context, copy), liveHook);
+  if (result.kind === 'done') result = await overwriteOwnConfig(context, { ...hookRef, name: copy.copy }, next.value);
   return result.kind === 'done' ? next : problem(result);
 };
 
-const writeAnalysedConfig = async (
-  context: TaskContext,
-  { kind, copy }: ConfigCopy,
-  ref: ObjectRef,
-): Promise<TaskResult> => {
-  const copyRef = buildConfigMapOrSecretRef(context, kind, copy);
-  const liveCopy = await readOwnConfigCopy(context, copyRef);
+const writeAnalysedConfig = async (context: TaskContext, config: ConfigCopy, ref: ObjectRef): Promise<TaskResult> => {
+  const { kind, copy } = config;
+  const liveCopy = await readOwnConfigCopy(context, buildConfigMapOrSecretRef(context, kind, copy));
   if (!liveCopy.ok) return liveCopy.problem;
   const analysed = liveCopy.value;
   if (analysed === null)
@@ -84,7 +87,7 @@ const writeAnalysedConfig = async (
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
     if (live !== null) {
       const isKept = await isKeptHook(context, ref, live);
-      const next = isKept ? await refreshKeptHookCopy(context, copyRef, ref, live) : ok(analysed);
+      const next = isKept ? await mergeKeptHookAgain(context, config, ref, live) : ok(analysed);
       return next.ok ? buildMergePatchRequest(ref, live, withConfigDataOf(live, next.value)) : next.problem;
     }
     const desired = await loadReleaseObject(context, ref);
