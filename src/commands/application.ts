@@ -1,6 +1,7 @@
 // Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests. This file covers the steps before the
 // pre-flight checks, and releases that need no canary.
 
+import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding, formatNoteLine, formatWarningText } from '../findings/finding.ts';
 import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../kube/objects/objects.ts';
 import { formatRoleYaml } from '../kube/objects/rbac.ts';
@@ -191,7 +192,11 @@ export const runReleaseWithoutCanary = async (
   const logWarning = createApplicationLogger(input, 'warning');
   const explanation = explainWhyNoCanary(planned);
   for (const line of [explanation, ...describeApplicationChanges(planned.plan)]) context.log(line);
-  const findings = olderRunWarning === null ? [...planned.warnings] : [olderRunWarning, ...planned.warnings];
+  const orderWarnings = withoutAllowedWarnings(
+    olderRunWarning === null ? [] : [olderRunWarning],
+    spec.surroundings.allow,
+  );
+  const findings = [...orderWarnings, ...planned.warnings];
   for (const finding of findings) {
     if (finding.severity === 'note') context.log(formatNoteLine(finding));
     else logWarning(formatWarningText(finding));
@@ -213,7 +218,7 @@ export const runReleaseWithoutCanary = async (
     );
   };
   if (failure === null) {
-    const mismatch = await verifyNamedDeployments(input, planned.named);
+    const mismatch = await verifyNamedDeployments(input, planned);
     if (mismatch !== null) return finish('halted', mismatch);
     return finish('promoted', { code: 'completed', text: explanation, metric: null });
   }

@@ -1,13 +1,13 @@
 // Reads stable back at the end of a release without a canary.
 
 import { stripImageTagAndDigest, withoutImageDigest } from '../kube/objects/image-name.ts';
-import { formatObjectRef } from '../kube/objects/objects.ts';
+import { formatObjectRef, toCacheKey } from '../kube/objects/objects.ts';
 import type { Reason } from '../model/reason.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { retryUntilOk } from '../rollout/reconciler/retry.ts';
 import { ok, problem } from '../util/units.ts';
 import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
-import type { NamedDeployment } from '../whole-release/plan/application-plan.ts';
+import type { ApplicationPlan, NamedDeployment } from '../whole-release/plan/application-plan.ts';
 import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 
 const RETRIES = { tries: 10, pauseMs: 2_000 } as const;
@@ -48,8 +48,11 @@ const verifyDeployment = async (
 /** Returns why one of the Deployments does not run the released images, or null if all do. */
 export const verifyNamedDeployments = async (
   dependencies: Pick<JobDependencies, 'cluster' | 'clock'>,
-  deployments: readonly NamedDeployment[],
+  { named, plan }: Pick<ApplicationPlan, 'named' | 'plan'>,
 ): Promise<Reason | null> => {
+  // A rollback deletes a service that the last release added.
+  const deletedKeys = plan.changes.filter(({ action }) => action === 'delete').map(({ ref }) => toCacheKey(ref));
+  const deployments = named.filter(({ ref }) => !deletedKeys.includes(toCacheKey(ref)));
   const failures = await Promise.all(deployments.map((deployment) => verifyDeployment(dependencies, deployment)));
   return failures.find((failure) => failure !== null) ?? null;
 };

@@ -239,6 +239,15 @@ test('a Helm rollback skips a failed upgrade that changed nothing', () =>
     expect(team.readTags('web', 'worker')).toEqual(['1', '1']);
   }));
 
+test.each(TEAM_TOOLS)('with `%s`, the rollback of a release that added a service removes it, and succeeds', (tool) =>
+  inTeam({ tool, inputs: { deployment: 'web, api' }, installed: buildRoutedService('web', '1') }, async (team) => {
+    await team.deploy([...buildRoutedService('web', '1'), ...buildRoutedService('api', '1')]);
+
+    expectStatus(await rollBack(team), 'promoted', 'completed', 0);
+    expect(listObjectNames(team, 'apps/v1', 'Deployment')).toEqual(['web']);
+  }),
+);
+
 test('rejects the rollback of a release that only added a claim, and restarts nothing', () =>
   inTeam({ tool: 'apply', inputs: WEB, installed: buildRoutedService('web', '1') }, async (team) => {
     await team.deploy(buildRoutedService('web', '2'));

@@ -120,6 +120,15 @@ test('a re-run of a release and its rollback rolls back again', () =>
     }
   }));
 
+test('a release that another workflow has rolled back no longer blocks a late push', () =>
+  inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {
+    await team.deploy(buildApp('3'), {}, buildNumberedRun(43));
+    const env = { GITHUB_RUN_NUMBER: '7', GITHUB_WORKFLOW_REF: 'acme/shop/.github/workflows/undo.yml@refs/heads/main' };
+    await team.release({ command: 'rollback' }, { env });
+
+    expectStatus(await team.deploy(buildApp('2'), {}, buildNumberedRun(42)), 'promoted', 'completed', 0);
+  }));
+
 test('the history tells a rollback from a release', () =>
   inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {
     await team.deploy(buildApp('2'));

@@ -132,8 +132,9 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
 const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject): Record<string, string> => {
   if (run.order === undefined) return {};
   const attempt = pickWorkflowRunAttemptFields(run);
+  const { withoutCanary: _replaced, ...previous } = parseLastReleaseAnnotation(live);
   const fields = isRollbackPlan(plan) ? { ...attempt, isRollback: true } : { withoutCanary: attempt };
-  return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...parseLastReleaseAnnotation(live), ...fields }) };
+  return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...previous, ...fields }) };
 };
 
 /** The moments at which a release writes its record. Each name is also the key of its task. */
