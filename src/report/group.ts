@@ -9,7 +9,7 @@ import type { Ms } from '../util/units.ts';
 import { buildChartSection } from './chart/section.ts';
 import type { ReportSection } from './document.ts';
 import { buildReportSection } from './document.ts';
-import { type CanaryHarm, countCanaryRequestsAndFailures } from './harm.ts';
+import { countCanaryRequestsAndFailures } from './harm.ts';
 import { formatNotAnalysedSuffix } from './headline.ts';
 import type { InlineText } from './inline.ts';
 import { inlineCode, inlineText, joinInlineText, MAX_MESSAGE_LENGTH, messageToInlineText } from './inline.ts';
@@ -74,12 +74,6 @@ const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): Inl
   return inlineText`🟠 ${weight}, ${'why' in wait ? messageToInlineText(wait.why) : 'waiting for approval'}`;
 };
 
-const describeRatePrecision = ({ mayLackFailures, isLowerBound, failures }: CanaryHarm): string => {
-  if (mayLackFailures) return 'at least ';
-  // If only successes are missing, the rate is an upper bound.
-  return isLowerBound && failures > 0 ? 'at most ' : '';
-};
-
 /** Builds the table with one row for each Deployment. Returns null for a release of one. */
 export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSection | null => {
   if (members === undefined) return null;
@@ -93,9 +87,9 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
     cell: ({ deployment }) => {
       const member = findMemberByName(members, deployment);
       const harm = member && countCanaryRequestsAndFailures(member);
-      return harm?.requests
-        ? inlineText`${describeRatePrecision(harm)}${formatRate(harm.failures, harm.requests)}`
-        : inlineText``;
+      if (!harm?.requests) return inlineText``;
+      // The uncounted requests could raise the rate or lower it, so it is no bound.
+      return inlineText`${formatRate(harm.failures, harm.requests)}${harm.isLowerBound ? ' of those counted' : ''}`;
     },
   };
   return buildReportSection(null, [renderGroupTable(rows, [errorsColumn])]);

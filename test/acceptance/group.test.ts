@@ -154,6 +154,17 @@ test("analyses each service with its own metrics, and reports under the first on
     expect(release.result.services?.map(({ steps }) => steps[0]?.verdict === 'failed')).toEqual([false, true, false]);
   }));
 
+test("a service's error rate says when requests during a pause were not counted", () =>
+  inGroupShop('apply', async (team) => {
+    await team.deploy(buildGroupRelease('2'), { ...ANALYSED, until: '20' });
+    await waitMs(120_000);
+
+    const abort = await team.release({ command: 'abort', prometheus: '' });
+
+    expect(abort.result.harm?.isLowerBound).toBe(true);
+    expect(abort.summary).toMatch(/\| `api` \|.* of those counted \|/);
+  }));
+
 test('releases services that share one route', () => {
   const names = ['web', 'api', 'admin', 'cart', 'search', 'mail'];
   const rules = names.map((name) => ({
