@@ -1,8 +1,14 @@
 // The e2e suite `field-managers` applies the team's files afterwards, with the real kubectl and Helm.
 import { describe, expect, test } from 'vitest';
+import { NEW_DATA_OBJECTS } from '../sandbox/application.ts';
 import { asAppliedBy } from '../sandbox/cluster/managed-fields.ts';
 import type { JsonObject, KubeObject } from '../sandbox/cluster/objects.ts';
-import { buildDeploymentManifest, buildRouteManifest, buildServiceManifest } from '../sandbox/manifests.ts';
+import {
+  buildDeploymentManifest,
+  buildRoutedService,
+  buildRouteManifest,
+  buildServiceManifest,
+} from '../sandbox/manifests.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectKsvcCleanedUp, inKnativeShop, KSVC_INPUTS } from './ksvc.ts';
 import { buildCommandInputs, buildNumberedRun, LIFECYCLE_SHOP_OPTIONS, runUntilHalted } from './lifecycle.ts';
@@ -299,5 +305,16 @@ test('kubectl owns the new fields of every service in a group, so that its next 
     expectStatus(release, 'promoted', 'completed', 0);
     const ownedFields = services.map((name) => readOwners(team)[`apps/v1 Deployment ${name}`]?.['kubectl Apply']);
     expect(ownedFields.map((fields) => JSON.stringify(fields).includes('REGION'))).toEqual([true, true]);
+  });
+});
+
+test('kubectl owns the data that a rejected release leaves, so that its next apply has no conflict', () => {
+  const others = buildRoutedService('web', '1').map((object) => asAppliedBy('kubectl', object));
+  return inTeam({ tool: 'apply', installed: [], others, inputs: { deployment: 'web' } }, async (team) => {
+    const container = { envFrom: [{ secretRef: { name: 'db' } }] };
+    await team.deploy([...NEW_DATA_OBJECTS, ...buildRoutedService('web', '2', { container })], PAUSE_INPUTS);
+    await team.release({ command: 'abort' });
+
+    expect(Object.keys(readOwners(team)['v1 Secret db'] ?? {})).toEqual(['kubectl Apply']);
   });
 });

@@ -15,6 +15,7 @@ import {
   needsManagedFieldsRepair,
   selectRemainingFieldConflicts,
 } from '../helm/ownership.ts';
+import { readCreatingRolloutId } from '../objects/apply.ts';
 import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
 import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
@@ -41,7 +42,8 @@ const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: 
   const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] => {
     if (plan.helm !== undefined)
       return giveChartFieldsToOwners(live, isReleased ? recorded.filter(isHelmFieldsEntry) : recorded);
-    if (!isReleased) return giveFieldsToOwners(live, recorded);
+    // A new object that outlives a rejected release has no earlier owner, and the team's next apply adopts it.
+    if (!isReleased && readCreatingRolloutId(live) !== context.rolloutId) return giveFieldsToOwners(live, recorded);
     const owners = plan.isKubectlServerSide ? listOwnFieldsAsKubectl(live) : recorded.filter(isDeployToolEntry);
     return giveFieldsToOwners(live, owners);
   };

@@ -55,6 +55,11 @@ const DEFINITIONS: readonly WrittenHistory[] = [
     steps: [release(1, { databaseReplicas: 1 }, BAD), release(2, {})],
   },
   {
+    name: 'team-adopts-database',
+    tools: ['server-side', 'helm-4'],
+    steps: [release(1, { databaseReplicas: 1 }, { kind: 'aborted' })],
+  },
+  {
     name: 'larger-claim',
     tools: APPLY_AND_HELM,
     installed: { mediaGi: 1 },
