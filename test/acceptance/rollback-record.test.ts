@@ -13,6 +13,7 @@ import {
   buildShopWithSearch,
 } from '../sandbox/manifests.ts';
 import { expectFinding } from './findings.ts';
+import { buildRole, buildRules, readRules } from './roles.ts';
 import { expectStatus } from './rollout-control.ts';
 import { editObject, inTeam, listObjectNames, TEAM_TOOLS, type Team } from './team.ts';
 
@@ -109,6 +110,25 @@ describe.each(TEAM_TOOLS)('with `%s`', (tool) => {
       expectStatus(await rollBack(team), 'promoted', 'completed', 0);
       expect(team.readTags('web', 'worker')).toEqual(['2', '2']);
     }));
+});
+
+test("restores a Role after a sweep has promoted the release, and the release's re-run has completed it", () => {
+  const buildRelease = (tag: string, resource: string) => [
+    buildRole('web', [resource]),
+    ...buildRoutedService('web', tag),
+  ];
+  return inTeam({ tool: 'apply', inputs: { ...WEB, ...FAST }, installed: buildRelease('1', 'pods') }, async (team) => {
+    const die = new AbortController();
+    team.cluster.context.store.listeners.add(() => {
+      if (team.readTags('web')[0] === '2') die.abort();
+    });
+    await team.deploy(buildRelease('2', 'secrets'), {}, { die: die.signal });
+    await team.release({ command: 'sweep', deployment: '' });
+    expectStatus(await team.deploy(buildRelease('2', 'secrets')), 'promoted', 'completed', 0);
+
+    expectStatus(await rollBack(team), 'promoted', 'completed', 0);
+    expect(readRules(team, 'web')).toEqual(buildRules('pods'));
+  });
 });
 
 test('restores a pruned service before its route, and deletes the one that replaced it', () => {

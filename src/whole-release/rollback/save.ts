@@ -12,7 +12,8 @@ import { mapInBatches } from '../../util/batches.ts';
 import type { UnknownRecord } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
-import { withoutAddedEntries } from '../objects/additions.ts';
+import { ADDED_ENTRIES_ANNOTATION, readAddedEntryIds, withoutAddedEntries } from '../objects/additions.ts';
+import { withoutAnnotationKeys } from '../objects/apply.ts';
 import { listRollbackRecordNames } from '../objects/record.ts';
 import { getWorkloadPodSpec, withWorkloadPodSpec } from '../objects/workloads.ts';
 import { deleteObjectIfSafe } from '../tasks/delete.ts';
@@ -61,7 +62,11 @@ const buildEntry = async (
   const before = toContent(live.value);
   if (predict === 'deleted') return ok({ ref, before, after: null });
   const next = await predict(withoutAddedEntries(live.value));
-  if (!next.ok) return next;
+  if (!next.ok) {
+    // A job without the files still knows the entries that were added for the canary. The clean-up removes their list.
+    if (next.problem.kind !== 'failed' || readAddedEntryIds(live.value).length === 0) return next;
+    return ok({ ref, before, after: toContent(withoutAnnotationKeys(live.value, [ADDED_ENTRIES_ANNOTATION])) });
+  }
   if (next.value === null) return ok({ ref, before, after: before });
   const stored = await predictStoredObject(context.application.cluster, ref, live.value, next.value);
   return ok({ ref, before, after: toContent(stored) });
