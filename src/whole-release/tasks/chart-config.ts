@@ -5,21 +5,21 @@ import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import type { ConfigCopy } from '../../model/application.ts';
-import { ok, problem } from '../../util/units.ts';
+import { asRecord } from '../../util/shape.ts';
+import { ok } from '../../util/units.ts';
 import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
   getObjectAnnotation,
 } from '../objects/apply.ts';
-import { serializeConfigData } from '../objects/secret-data.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildConfigMapOrSecretRef } from './config-copies.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { isKeptHook, predictTestedHookContent } from './kept-hooks.ts';
 import { loadReleaseObject } from './release-files.ts';
 import type { Task, TaskContext, TaskInput, TaskResult } from './task.ts';
-import { buildTaskKey, createTaskFailure, readLiveObject, TASK_DONE, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, createTaskFailure, readLiveObject, writeWithConflictRetry } from './task.ts';
 
 export const buildConfigBackupRef = (context: TaskContext, { kind, copy }: ConfigCopy): ObjectRef =>
   buildConfigMapOrSecretRef(context, kind, truncateNameWithHash(`${copy}-old`, 253));
@@ -50,33 +50,6 @@ const backUpConfig = async (context: TaskContext, copy: ConfigCopy, original: Ob
   );
 };
 
-const overwriteOwnConfig = (context: TaskContext, ref: ObjectRef, source: KubeObject): Promise<TaskResult> =>
-  writeWithConflictRetry(context, ref, (own) =>
-    own !== null && getObjectAnnotation(own, CREATED_BY_ANNOTATION) === context.rolloutId
-      ? buildMergePatchRequest(ref, own, withConfigDataOf(own, source))
-      : null,
-  );
-
-/**
- * Other writers may have changed a kept hook since it was copied, so it is merged again. A revert compares the hook with
- * the copy and restores the backup, so both are updated first.
- */
-const mergeKeptHookAgain = async (
-  context: TaskContext,
-  copy: ConfigCopy,
-  hookRef: ObjectRef,
-  liveHook: KubeObject,
-): Promise<TaskInput<KubeObject>> => {
-  const next = await predictTestedHookContent(context, hookRef, liveHook);
-  if (!next.ok) return next;
-  const isPromoted = serializeConfigData(liveHook) === serializeConfigData(next.value);
-  let result = isPromoted
-    ? TASK_DONE
-    : await overwriteOwnConfig(context, buildConfigBackupRef(context, copy), liveHook);
-  if (result.kind === 'done') result = await overwriteOwnConfig(context, { ...hookRef, name: copy.copy }, next.value);
-  return result.kind === 'done' ? next : problem(result);
-};
-
 const writeAnalysedConfig = async (context: TaskContext, config: ConfigCopy, ref: ObjectRef): Promise<TaskResult> => {
   const { kind, copy } = config;
   const liveCopy = await readOwnConfigCopy(context, buildConfigMapOrSecretRef(context, kind, copy));
@@ -86,8 +59,9 @@ const writeAnalysedConfig = async (context: TaskContext, config: ConfigCopy, ref
     return createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
     if (live !== null) {
+      // Other writers may have changed a kept hook since it was copied, so it is merged again.
       const isKept = await isKeptHook(context, ref, live);
-      const next = isKept ? await mergeKeptHookAgain(context, config, ref, live) : ok(analysed);
+      const next = isKept ? await predictTestedHookContent(context, ref, live) : ok(analysed);
       return next.ok ? buildMergePatchRequest(ref, live, withConfigDataOf(live, next.value)) : next.problem;
     }
     const desired = await loadReleaseObject(context, ref);
@@ -105,7 +79,18 @@ export const listPromoteChartConfigTasks = (context: TaskContext, copy: ConfigCo
   ];
 };
 
-/** Restores the old content, unless another client has written its own since. */
+/** Gives each key its old value back, unless another client has written its own since. */
+const revertConfigKeys = (live: KubeObject, analysed: KubeObject, backup: KubeObject): KubeObject => {
+  const [data, binaryData] = ['data', 'binaryData'].map((field) => {
+    const [current, released, old] = [asRecord(live[field]), asRecord(analysed[field]), asRecord(backup[field])];
+    const entries = Object.keys({ ...old, ...current })
+      .map((key) => [key, current[key] === released[key] ? old[key] : current[key]])
+      .filter(([, value]) => value !== undefined);
+    return entries.length === 0 ? undefined : Object.fromEntries(entries);
+  });
+  return withConfigDataOf(live, { ...live, data, binaryData });
+};
+
 export const buildRevertChartConfigTask = (context: TaskContext, copy: ConfigCopy): Task => {
   const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.name);
   const restoreBackup = async (): Promise<TaskResult> => {
@@ -115,8 +100,7 @@ export const buildRevertChartConfigTask = (context: TaskContext, copy: ConfigCop
     if (!analysed.ok) return analysed.problem;
     return writeWithConflictRetry(context, ref, (live) => {
       if (live === null || backup.value === null) return null;
-      if (serializeConfigData(live) !== serializeConfigData(analysed.value ?? live)) return null;
-      return buildMergePatchRequest(ref, live, withConfigDataOf(live, backup.value));
+      return buildMergePatchRequest(ref, live, revertConfigKeys(live, analysed.value ?? live, backup.value));
     });
   };
   return { key: buildTaskKey('revert', ref), title: `restore ${formatObjectName(ref)}`, run: restoreBackup };
