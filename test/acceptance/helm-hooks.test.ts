@@ -8,6 +8,7 @@ import {
   buildManifest,
   buildRoutedService,
 } from '../sandbox/manifests.ts';
+import { buildNumberedRun } from './lifecycle.ts';
 import { buildBinding, buildRole, buildRules, RBAC, readRules } from './roles.ts';
 import { expectStatus } from './rollout-control.ts';
 import { editObject, inTeam, listObjectNames, type Team } from './team.ts';
@@ -250,6 +251,35 @@ test.each([
   },
 );
 
+test.each(['CERT', 'OWN'])(
+  "a failed re-run restores a kept hook's key, and leaves %s as it was set after the kill",
+  (key) => {
+    const kept = { annotations: { ...HOOK.annotations, 'helm.sh/resource-policy': 'keep' } };
+    const buildApp = (tag: string) => [
+      buildManifest('v1', 'Secret', 'certs', { data: { LEVEL: btoa(tag) } }, kept),
+      ...buildRoutedService('web', tag, { container: { envFrom: [{ secretRef: { name: 'certs' } }] } }),
+    ];
+    return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+      const readCerts = () => team.cluster.get('v1', 'Secret', 'shop', 'certs') as KubeObject;
+      const readData = () => readCerts()['data'] as Record<string, string>;
+      const setKey = (name: string, value: string) =>
+        editObject(team, readCerts(), ({ data }) => Object.assign(data as object, { [name]: btoa(value) }));
+      setKey('OWN', 'old');
+      const die = new AbortController();
+      team.cluster.context.store.listeners.add(() => readData()['LEVEL'] === btoa('2') && die.abort());
+      Object.assign(team.helm ?? {}, { failure: 'the cluster rejected an object' });
+      const atomic = { helm: 'upgrade shop ./chart --set version=1 --atomic' };
+      await team.deploy(buildApp('2'), atomic, { ...buildNumberedRun(42), die: die.signal });
+      setKey(key, 'new');
+
+      const rerun = await team.deploy(buildApp('2'), atomic, buildNumberedRun(42, { attempt: 2 }));
+
+      expect(rerun.result.status).toBe('rolled-back');
+      expect(readData()).toEqual({ LEVEL: btoa('1'), OWN: btoa('old'), [key]: btoa('new') });
+    });
+  },
+);
+
 test('a Helm rollback does not restore a password that an install hook was only rendered with', () => {
   const buildApp = (tag: string, password: string, events: string) => [
     buildManifest('v1', 'Secret', 'db', { data: { PW: btoa(password) } }, { annotations: { 'helm.sh/hook': events } }),
@@ -275,3 +305,18 @@ test('a promotion leaves no marks on hooks, so a later rejection finds them as t
     await abort(team);
     expect(team.object('ConfigMap', 'worker').metadata.annotations).toEqual(HOOK.annotations);
   }));
+
+test('a promotion leaves no marks on a hook that stable reads, or that runs after the upgrade', () => {
+  const late = { annotations: { 'helm.sh/hook': 'post-install,post-upgrade' } };
+  const buildApp = (tag: string) => [
+    buildConfigMapManifest('settings', { MODE: tag }, HOOK),
+    buildConfigMapManifest('dashboard', { MODE: tag }, late),
+    ...buildRoutedService('web', tag, { container: { envFrom: [{ configMapRef: { name: 'settings' } }] } }),
+  ];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+    expectStatus(await team.deploy(buildApp('2')), 'promoted', 'completed', 0);
+
+    const annotations = ['settings', 'dashboard'].map((name) => team.object('ConfigMap', name).metadata.annotations);
+    expect(annotations).toEqual([HOOK.annotations, late.annotations]);
+  });
+});

@@ -31,9 +31,13 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-/** Lists the hooks that are written before the verdict, and that stable may use. */
-export const listEarlyHooks = ({ plan }: TaskContext): readonly PlannedMigration[] =>
-  plan.migrations.filter(({ ref, when }) => when === 'before' && !isJobOrPod(ref));
+/** Lists the hooks that are no Jobs or Pods. Stable may use them. */
+export const listObjectHooks = ({ plan }: TaskContext): readonly PlannedMigration[] =>
+  plan.migrations.filter(({ ref }) => !isJobOrPod(ref));
+
+/** Lists those of them that are written before the verdict. */
+export const listEarlyHooks = (context: TaskContext): readonly PlannedMigration[] =>
+  listObjectHooks(context).filter(({ when }) => when === 'before');
 
 /** Returns the live hook with only the manifest's content, and what the cluster has added to a ServiceAccount. */
 export const withHookContent = (live: KubeObject, manifest: KubeObject): KubeObject => {

@@ -32,7 +32,7 @@ import { buildCreateBeforeCanaryTask, buildRemoveCreatedByAnnotationTask } from 
 import { buildKeepExtensionTask, listExtensionTasks } from './extensions.ts';
 import { buildHandOverTask } from './hand-over.ts';
 import { buildAdoptTemplateTask, buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
-import { buildDeleteNewHookTask, buildFinishHookTask, listEarlyHooks } from './hooks.ts';
+import { buildDeleteNewHookTask, buildFinishHookTask, listObjectHooks } from './hooks.ts';
 import { buildRemoveKeepPolicyTask } from './keep.ts';
 import {
   buildAwaitEarlierHooksTask,
@@ -246,7 +246,8 @@ const listCleanUpTasks = (
     ...migrations.map((migration) => buildMigrationCleanupTask(context, migration, 'clean-up', !isRolledBack)),
   );
   // A delete policy finds its hook by the marks, so they are removed after it.
-  if (!isRolledBack) tasks.push(...listEarlyHooks(context).map(({ ref }) => buildFinishHookTask(context, ref)));
+  const hookRefs = withoutDuplicateRefs(listObjectHooks(context).map(({ ref }) => ref));
+  if (!isRolledBack) tasks.push(...hookRefs.map((ref) => buildFinishHookTask(context, ref)));
   if (helm !== undefined && 'helm' in started) {
     const possiblyKeptChanges = changes.filter(
       ({ action, when }) => when === 'before' || action === 'create' || action === 'delete',
