@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { NEW_DATA_OBJECTS } from '../sandbox/application.ts';
 import { viewSpec, type WorkloadSpec } from '../sandbox/cluster/objects.ts';
 import {
+  buildConfigMapManifest,
   buildDeploymentManifest,
   buildManifest,
   buildRoutedService,
@@ -112,4 +113,18 @@ test('`prune` keeps the Secret and Service of a database that it keeps', () => {
       expect(listObjectNames(team, 'v1', 'Secret').filter((name) => !name.includes('rollback'))).toEqual(['db']);
     },
   );
+});
+
+test('a sweep that cannot undo an interrupted `helm upgrade` names the objects that may be changed', () => {
+  const buildApp = (tag: string) => [buildConfigMapManifest('state', { tag }), ...buildRoutedService('web', tag)];
+  return inTeam({ tool: 'helm', inputs: WEB, installed: buildApp('1') }, async (team) => {
+    const die = new AbortController();
+    const isHelmStarting = () => JSON.stringify(team.object('Deployment', 'web').metadata).includes('/helm-revision');
+    team.cluster.context.store.listeners.add(() => isHelmStarting() && die.abort());
+    await team.deploy(buildApp('2'), {}, { die: die.signal });
+
+    const sweep = await team.release({ command: 'sweep', deployment: '' });
+
+    expect(sweep.result.warnings).toContainEqual(expect.stringContaining('ConfigMap state'));
+  });
 });

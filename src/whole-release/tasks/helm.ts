@@ -21,6 +21,7 @@ import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation }
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
 import { loadUndoneRelease } from '../rollback/undone-release.ts';
 import { listManifestObjects, type ReleaseSource } from '../source.ts';
+import { formatObjectNames } from './early-objects.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
 import { annotateStableAndRunHelm, loadRevisionContent, rollBackHelmRelease } from './helm-rollback.ts';
 import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
@@ -295,6 +296,10 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   });
 };
 
+/** This includes stable, because the rollout itself restores only its pod template. */
+const listRefsOnlyHelmRestores = ({ plan }: TaskContext): readonly ObjectRef[] =>
+  plan.changes.filter(({ action, when }) => when !== 'before' && action !== 'restart').map(({ ref }) => ref);
+
 /**
  * Rolls back this rollout's Helm upgrade, unless Helm has already done so. If the rollback fails, the task only adds a
  * note to the report, so that the rollout goes on to restore stable.
@@ -305,6 +310,8 @@ export const buildHelmRevertTask = (context: TaskContext, helmPlan: HelmPlan): T
     const result = await revertHelmUpgrade(context, helmPlan);
     if (result.kind !== 'failed') return result;
     const advice = `Check \`helm history ${helmPlan.release} --namespace ${context.stable.namespace}\``;
-    return { kind: 'done', note: `${result.reason.text}. ${advice}` };
+    const refs = listRefsOnlyHelmRestores(context);
+    const leftovers = refs.length === 0 ? '' : `These objects may still be changed: ${formatObjectNames(refs)}. `;
+    return { kind: 'done', note: `${result.reason.text}. ${leftovers}${advice}` };
   },
 });
