@@ -71,7 +71,7 @@ const buildObjectNotPrunedFinding = (reason: string, refs: readonly ObjectRef[])
     'prune-keeps-object',
     'prune',
     `\`prune\` does not delete ${formatObjectNames(refs)}, because ${reason}`,
-    `If that is no longer needed, run:\n${formatDeleteCommands(refs)}`,
+    `If that is not needed after the promotion, run:\n${formatDeleteCommands(refs)}`,
   );
 
 /**

@@ -276,7 +276,7 @@ export const planRollbackDeletions = async (
   }
   const deleted = created.map(({ ref }) => ref).filter((ref) => !kept.includes(ref));
   const skippedAction = `delete ${formatObjectNames(kept)}, because they may hold data or be in use`;
-  const advice = `If they are no longer needed, run:\n${formatDeleteCommands(kept)}`;
+  const advice = `If they are not needed once the rollback is complete, run:\n${formatDeleteCommands(kept)}`;
   const warnings = kept.length === 0 ? [] : [buildRollbackIncompleteFinding(skippedAction, advice)];
   // A route goes before its Service, and a workload before its config.
   return ok({ deleted: deleted.toReversed(), kept, warnings });
