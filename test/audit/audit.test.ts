@@ -87,6 +87,25 @@ describe('version and weight', () => {
     expect(listFailedChecks({ runs: [buildRun('promoted'), rollback('v1')], objects })).toEqual(checks);
   });
 
+  test('a rollback of a later `kubectl set image` leaves the worker of the release before it', () => {
+    const objects = [
+      ...[deploy(50, 'web', 'v2'), deploy(150, 'web', 'v3'), deploy(250, 'web', 'v2')],
+      ...[deploy(0, 'worker', 'v1'), deploy(50, 'worker', 'v2')],
+    ];
+
+    expect(listFailedChecks({ runs: [buildRun('promoted'), rollback('v2')], objects })).toEqual([]);
+  });
+
+  test.each([
+    ['HTTPRoute web', []],
+    ['HTTPRoute web-old', ['version and weight']],
+  ])("a route's Service is pruned, and a warning says that `prune` keeps %s", (message, checks) => {
+    const runs = [buildRun('promoted', { result: { findings: [{ rule: 'prune-keeps-object', message }] } })];
+    const objects = [deploy(50, 'web', 'v2'), { ...store(60, 'Service', 'web'), isDeleted: true }];
+
+    expect(listFailedChecks({ runs, objects, routes: [route(0, { web: 100 })] })).toEqual(checks);
+  });
+
   test.each([
     ['web', []],
     ['pruned', ['version and weight']],

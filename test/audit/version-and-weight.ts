@@ -1,7 +1,9 @@
 // Checks that the version and the weight that a run names are those that run and serve.
-import { type ClaimedRelease, getReleaseStart, listClaimedReleases } from './claims.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { type ClaimedRelease, getReleaseStart, listClaimedReleases, readClaimedResult } from './claims.ts';
 import {
   type ClusterState,
+  findLastCleanStart,
   findPodDeploymentName,
   findWorkload,
   getPodTemplate,
@@ -140,7 +142,8 @@ const checkRelease = (
     );
   }
   const faults = checkWeight(record, deployment, 0, run.endedAt, record.lagMs);
-  if (stable === undefined) return status === 'promoted' ? [...faults, `${deployment} does not exist`] : faults;
+  const isReportedAsLive = status === 'promoted' && !run.summary.includes(`${deployment}: deleted`);
+  if (stable === undefined) return isReportedAsLive ? [...faults, `${deployment} does not exist`] : faults;
   // A release without a canary has one result, which lists the images of all the Deployments that the step names.
   const imagesOfOthers = (run.inputs['deployment'] ?? '')
     .split(/[\s,]+/)
@@ -158,11 +161,16 @@ const checkRelease = (
   return faults;
 };
 
+const isRouteNamedIn = (text: string, route: string): boolean => {
+  const [kind, , name] = route.split('/');
+  return new RegExp(`\\b${kind} ${name}(?![\\w-])`, 'i').test(text);
+};
+
 /** Lists the Services that are missing at a time, and still missing once the routes have caught up with it. */
-const listMissingBackends = (record: WorldRecord, at: number): readonly string[] => {
+const listMissingBackends = (record: WorldRecord, at: number, unprunedText = ''): readonly string[] => {
   const states = [readClusterState(record, at), readClusterState(record, at + 2 * record.lagMs)];
   const services = listRouteVersions(record, at + 2 * record.lagMs, at)
-    .filter(({ route }) => !route.startsWith('ksvc/'))
+    .filter(({ route }) => !route.startsWith('ksvc/') && !isRouteNamedIn(unprunedText, route))
     .flatMap(({ rules }) => rules.flat().filter(({ weight }) => weight > 0))
     .map(({ service }) => service);
   return [...new Set(services)].filter((service) => !states.some((state) => state.has(`Service ${service}`)));
@@ -176,7 +184,9 @@ const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => 
       ({ at, kind, namespace, name }) =>
         at >= run.startedAt && kind === 'Service' && `${namespace}/${name}` === service,
     );
-  return listMissingBackends(record, run.endedAt)
+  // Like kubectl, `prune` leaves a route that the user has removed together with its Service. A warning names it.
+  const unpruned = readClaimedResult(run)?.findings?.filter(({ rule }) => rule === 'prune-keeps-object') ?? [];
+  return listMissingBackends(record, run.endedAt, unpruned.map(({ message }) => message).join())
     .filter((service) => !missingBefore.includes(service) && !isDeletedByOthers(service))
     .map((service) => `a route sends users to Service ${service}, which does not exist`);
 };
@@ -184,14 +194,20 @@ const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => 
 /** After a rollback of the last release, each workload that this release changed has its earlier images again. */
 const checkRollbackTarget = (record: WorldRecord, run: RecordedRun, state: ClusterState): string[] => {
   if (run.inputs['command'] !== 'rollback' || run.inputs['image'] || run.inputs['to']) return [];
-  // A rollback that was killed after its last change has no status, and its re-run ends as `unchanged`.
-  const hasReleased = ({ inputs, outputs: { status } }: RecordedRun): boolean =>
-    status === 'promoted' || (status === 'unchanged' && inputs['command'] === 'rollback');
-  const undone = record.runs.findLast((other) => other.endedAt <= run.startedAt && hasReleased(other));
+  const start = findLastCleanStart(record, run) ?? run.startedAt;
+  const undone = record.runs.findLast(({ endedAt, outputs }) => endedAt <= start && outputs['status'] === 'promoted');
   const [release] = undone === undefined ? [] : listClaimedReleases(undone);
   if (undone === undefined || release === undefined || undone.inputs['command'] === 'rollback') return [];
   const before = readClusterState(record, getReleaseStart(undone, release.rollout));
   const after = readClusterState(record, undone.endedAt);
+  // A killed run reports no promotion, and a later change of stable's pod template can count as the last release.
+  const { namespace, deployment } = release.rollout;
+  const [releasedTemplate, lastTemplate] = [after, readClusterState(record, start)].map((cluster) =>
+    getPodTemplate(findWorkload(cluster, namespace, deployment)),
+  );
+  const isKilled = ({ startedAt, outputs }: RecordedRun): boolean =>
+    startedAt >= undone.endedAt && startedAt < start && outputs['status'] === undefined;
+  if (!isDeepStrictEqual(releasedTemplate, lastTemplate) || record.runs.some(isKilled)) return [];
   return [...state].flatMap(([key, workload]) => {
     if (!['Deployment', 'StatefulSet', 'DaemonSet'].includes(workload.kind) || !getPodTemplate(before.get(key)))
       return [];

@@ -1,5 +1,4 @@
 // Plays whole histories of releases, edits, kills and rollbacks, each in its own namespace. See ../README.md.
-import fs from 'node:fs';
 import type { SuiteContext } from '../../../harness/shop.ts';
 import type { E2eSuite } from '../../../harness/suite.ts';
 import { createDice } from '../../manifests/dice.ts';
@@ -38,7 +37,6 @@ const runHistory = async (context: SuiteContext, history: History): Promise<read
   const description = `history ${history.name} (${history.tool})`;
   if (failure === null) {
     claims.claim(description, true, `${events.join(', ')} in ${Math.round((Date.now() - startedAt) / 1000)} s`);
-    fs.rmSync(team.logFolder, { recursive: true });
     return events;
   }
   claims.claim(description, false, `step ${failure.step} went wrong`);

@@ -29,7 +29,7 @@ export interface WorkflowJob {
 
 export interface Team {
   readonly app: HelmApp;
-  /** The folder for the logs and files of this history. It is kept if the history fails. */
+  /** The folder for the logs and files of this history. It is kept if the run fails, also only in its audit. */
   readonly logFolder: string;
   /** Writes a version's files, and returns the path of the chart or the manifest. */
   writeFiles(version: AppVersion): string;
