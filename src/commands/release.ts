@@ -131,13 +131,13 @@ const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<Rec
   let { warning } = recovery;
   for (const deployment of listNamedDeployments(input.spec)) {
     const previousRelease = await readStableLastRelease(input, namespace, deployment);
-    const { withoutCanary = {} } = previousRelease;
+    const { releasedBy = {} } = previousRelease;
     const skipOutcome =
-      rejectIfNewerRunExists(input, withoutCanary, subject) ??
+      rejectIfNewerRunExists(input, releasedBy, subject) ??
       rejectIfNewerRunExists(input, previousRelease, subject) ??
       skipRepeatedRollback(input, previousRelease, subject);
     if (skipOutcome !== null) return { kind: 'ended', result: toJobResult(skipOutcome) };
-    warning ??= buildOlderRunWarning(input, withoutCanary) ?? buildOlderRunWarning(input, previousRelease);
+    warning ??= buildOlderRunWarning(input, releasedBy) ?? buildOlderRunWarning(input, previousRelease);
   }
 
   if (input.spec.command === 'run') {

@@ -52,7 +52,8 @@ export const skipRepeatedRollback = (
   if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isLaterAttemptOfStep(run, lastRelease))
     return null;
   // A re-run of all jobs releases the version again before it gets to the rollback.
-  if (isSameWorkflowRun(run, lastRelease.withoutCanary ?? {})) return null;
+  const { releasedBy = {}, attempt = 1 } = lastRelease;
+  if (isSameWorkflowRun(run, releasedBy) && (releasedBy.attempt ?? 1) > attempt) return null;
   const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
   return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
 };

@@ -394,6 +394,11 @@ const buildFirstReleaseHeadline = (
   if (application !== undefined && application.isFirst !== true) {
     if (status === 'planned')
       return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary`;
+    const isDeleted = application.changes.some(
+      ({ ref, action }) => action === 'delete' && ref.kind === 'Deployment' && ref.name === subject.deployment,
+    );
+    if (status === 'promoted' && isDeleted)
+      return inlineText`🟢 ${deployment}: deleted, and the other changes applied without a canary`;
     if (status === 'promoted')
       return inlineText`🟢 ${deployment}: applied without a canary, because its pods do not change`;
     return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: ${toHeadlineClause(reason.text, now, subject.images)}`;

@@ -6,7 +6,7 @@ import { buildDeploymentManifest, buildRoutedService } from '../sandbox/manifest
 import { expectFinding } from './findings.ts';
 import { buildNumberedRun } from './lifecycle.ts';
 import { expectStatus } from './rollout-control.ts';
-import { inTeam, TEAM_TOOLS, type Team } from './team.ts';
+import { inTeam, listObjectNames, TEAM_TOOLS, type Team } from './team.ts';
 
 const SERVICE_LISTS = ['web, api', 'web'];
 const RERUN = { attempt: 2 };
@@ -120,14 +120,52 @@ test('a re-run of a release and its rollback rolls back again', () =>
     }
   }));
 
-test('a release that another workflow has rolled back no longer blocks a late push', () =>
+test('a re-run of only a rollback changes nothing if its run went on to release', () =>
   inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {
-    await team.deploy(buildApp('3'), {}, buildNumberedRun(43));
-    const env = { GITHUB_RUN_NUMBER: '7', GITHUB_WORKFLOW_REF: 'acme/shop/.github/workflows/undo.yml@refs/heads/main' };
-    await team.release({ command: 'rollback' }, { env });
+    await team.deploy(buildApp('2'), {}, buildNumberedRun(41));
+    await team.release({ command: 'rollback' }, buildNumberedRun(42, { job: 'undo' }));
+    await team.deploy(buildApp('3'), {}, buildNumberedRun(42));
 
-    expectStatus(await team.deploy(buildApp('2'), {}, buildNumberedRun(42)), 'promoted', 'completed', 0);
+    const rerun = await team.release({ command: 'rollback' }, buildNumberedRun(42, { ...RERUN, job: 'undo' }));
+
+    expect([rerun.outputs['status'], ...team.readTags('worker')]).toEqual(['unchanged', '3']);
   }));
+
+test.each(sampleCombinations(TEAM_TOOLS, ['api, web', 'web, api'], (tool, deployment) => ({ tool, deployment })))(
+  'with `$tool`, a re-run of a rollback of $deployment does not bring the added api back',
+  ({ tool, deployment }) =>
+    inTeam({ tool, inputs: { deployment }, installed: buildRoutedService('web', '1') }, async (team) => {
+      await team.deploy([...buildRoutedService('web', '1'), ...buildRoutedService('api', '1')]);
+      await team.release(buildRollbackInputs(team), buildNumberedRun(42));
+
+      const rerun = await team.release(buildRollbackInputs(team), buildNumberedRun(42, RERUN));
+
+      expectStatus(rerun, 'unchanged', 'already-running', 0);
+      expect(listObjectNames(team, 'apps/v1', 'Deployment')).toEqual(['web']);
+    }),
+);
+
+test.each(['worker', 'web'])(
+  'a late push is rejected after another workflow has rolled back a release of %s',
+  (name) => {
+    const buildFiles = (tag: string) => [
+      ...buildRoutedService('web', name === 'web' ? tag : '1'),
+      buildDeploymentManifest('worker', tag),
+    ];
+    return inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildFiles('1') }, async (team) => {
+      await team.deploy(buildFiles('3'), {}, buildNumberedRun(43));
+      await team.deploy(buildFiles('4'), {}, buildNumberedRun(44));
+      const env = {
+        GITHUB_RUN_NUMBER: '7',
+        GITHUB_WORKFLOW_REF: 'acme/shop/.github/workflows/undo.yml@refs/heads/main',
+      };
+      await team.release({ command: 'rollback' }, { env });
+
+      expectStatus(await team.deploy(buildFiles('2'), {}, buildNumberedRun(42)), 'rejected', 'superseded', 1);
+      expect(team.readTags('worker')).toEqual(['3']);
+    });
+  },
+);
 
 test('the history tells a rollback from a release', () =>
   inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {

@@ -1,7 +1,7 @@
 // The annotation on the stable Deployment that records which workflow run last released it. It remains after the
 // rollout's state has been deleted.
 
-import type { RunAttempt } from '../../model/run-order.ts';
+import { pickWorkflowRunAttemptFields, type RunAttempt } from '../../model/run-order.ts';
 import { type ServiceProfile, serviceProfileSchema } from '../../model/service-profile.ts';
 import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../../util/shape.ts';
 import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
@@ -14,8 +14,8 @@ export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 export interface LastRelease extends RunAttempt {
   /** True if the last release was made by `command: rollback`. */
   readonly isRollback?: true;
-  /** The run of a later release that needed no canary. It counts only for the order of runs. */
-  readonly withoutCanary?: RunAttempt;
+  /** The last run that released a version, if it needed no canary or a rollback followed it. It only orders runs. */
+  readonly releasedBy?: RunAttempt;
   /** When a release of only the pod template was promoted on top of a Helm chart or a whole release. */
   readonly templateOnlyAt?: number;
   /** The ReplicaSets of a later promotion that was undone. `command: rollback` never returns to these ReplicaSets. */
@@ -40,13 +40,23 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
   const abandoned = asArray(fields['abandoned']).filter((name) => typeof name === 'string');
   const profile = serviceProfileSchema.safeParse(fields['profile']);
   const templateOnlyAt = asCount(fields['templateOnlyAt']);
-  const withoutCanary = parseRunAttempt(asRecord(fields['withoutCanary']));
+  const releasedBy = parseRunAttempt(asRecord(fields['releasedBy']));
   return {
     ...parseRunAttempt(fields),
-    ...(withoutCanary.order !== undefined && { withoutCanary }),
+    ...(releasedBy.order !== undefined && { releasedBy }),
     ...(templateOnlyAt !== null && { templateOnlyAt }),
     ...(profile.success && { profile: profile.data }),
     ...(fields['isRollback'] === true && { isRollback: true }),
     ...(abandoned.length > 0 && { abandoned }),
+  };
+};
+
+/** Returns the fields that a rollback writes. The last release stays on record, so that a late push is still rejected. */
+export const buildLastRollbackFields = (previous: LastRelease, run: RunAttempt): LastRelease => {
+  const releasedBy = previous.releasedBy ?? pickWorkflowRunAttemptFields(previous.isRollback ? {} : previous);
+  return {
+    ...pickWorkflowRunAttemptFields(run),
+    isRollback: true,
+    ...(releasedBy.order !== undefined && { releasedBy }),
   };
 };

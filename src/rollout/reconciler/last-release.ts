@@ -1,6 +1,7 @@
 // Reads and writes the `last-release` annotation on stable.
 import { buildAddOperation, type PatchOperation } from '../../kube/objects/json-patch.ts';
 import {
+  buildLastRollbackFields,
   LAST_RELEASE_ANNOTATION,
   type LastRelease,
   parseLastReleaseAnnotation,
@@ -54,8 +55,7 @@ const buildLastReleaseRecord = (
     // A re-run of a rollback that is incomplete must complete it.
     const isRollback = isRollbackRelease(target) && rollout.application?.failure === undefined;
     return {
-      ...pickWorkflowRunAttemptFields(run),
-      ...(isRollback && { isRollback }),
+      ...(isRollback ? buildLastRollbackFields(previous, run) : pickWorkflowRunAttemptFields(run)),
       ...(isTemplateOnly && { templateOnlyAt: Math.round(clock.now()) }),
       ...(Object.keys(profile).length > 0 && { profile }),
     };

@@ -1,6 +1,7 @@
 // The task that describes the release in an annotation on stable. See objects/record.ts.
 
 import {
+  buildLastRollbackFields,
   LAST_RELEASE_ANNOTATION,
   parseLastReleaseAnnotation,
   RELEASE_RECORD_ANNOTATION,
@@ -14,6 +15,7 @@ import {
   type RollbackRecordRef,
 } from '../../model/application.ts';
 import { pickWorkflowRunAttemptFields } from '../../model/run-order.ts';
+import { ok } from '../../util/units.ts';
 import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
 import {
   computePodTemplateDigest,
@@ -23,7 +25,7 @@ import {
   readReleaseRecord,
 } from '../objects/record.ts';
 import { buildRollbackRecordRef, hasRecordedStep, toRollbackRecordRef } from '../rollback/record-store.ts';
-import type { TaskResult } from './task.ts';
+import type { TaskInput, TaskResult } from './task.ts';
 import {
   buildTaskKey,
   readLiveObject,
@@ -131,10 +133,24 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
  */
 const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject): Record<string, string> => {
   if (run.order === undefined) return {};
-  const attempt = pickWorkflowRunAttemptFields(run);
-  const { withoutCanary: _replaced, ...previous } = parseLastReleaseAnnotation(live);
-  const fields = isRollbackPlan(plan) ? { ...attempt, isRollback: true } : { withoutCanary: attempt };
+  const previous = parseLastReleaseAnnotation(live);
+  const fields = isRollbackPlan(plan)
+    ? buildLastRollbackFields(previous, run)
+    : { releasedBy: pickWorkflowRunAttemptFields(run) };
   return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...previous, ...fields }) };
+};
+
+/** A rollback deletes a Deployment that the release added, also if the step names it first. */
+const findFirstLiveDeployment = async (
+  context: TaskContext,
+  names: readonly string[],
+): Promise<TaskInput<string | null>> => {
+  for (const name of names) {
+    const live = await readLiveObject(context, { ...context.stable, name });
+    if (!live.ok) return live;
+    if (live.value !== null) return ok(name);
+  }
+  return ok(null);
 };
 
 /** The moments at which a release writes its record. Each name is also the key of its task. */
@@ -159,9 +175,10 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
   };
   // The next release reads the first Deployment's record, so that one is written last.
   const names = plan.group ?? [stable.name];
+  const lastName = isComplete && context.rollout === null ? await findFirstLiveDeployment(context, names) : ok(null);
+  if (!lastName.ok) return lastName.problem;
   for (const name of names.toReversed()) {
     const ref = { ...stable, name };
-    const endsRelease = isComplete && context.rollout === null && name === names[0];
     const result = await writeWithConflictRetry(context, ref, (live) => {
       // A job that repeats this task would take the completed record for that of an earlier release.
       const record = parseReleaseRecord(live);
@@ -172,7 +189,7 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
         return null;
       const annotations = {
         [RELEASE_RECORD_ANNOTATION]: JSON.stringify(buildRecord(live)),
-        ...(endsRelease && buildLastReleaseAnnotation(context, live)),
+        ...(name === lastName.value && buildLastReleaseAnnotation(context, live)),
       };
       return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));
     });
