@@ -87,6 +87,18 @@ describe('version and weight', () => {
     expect(listFailedChecks({ runs: [buildRun('promoted'), rollback('v1')], objects })).toEqual(checks);
   });
 
+  test.each([
+    ['rollback', 'v2', ['version and weight']],
+    ['run', 'v2', ['version and weight']],
+    ['run', 'v3', []],
+  ])('a killed `%s` leaves the worker on %s, and the next rollback gives it v2', (command, tag, checks) => {
+    const killed = buildRun('', { from: 120, endedAt: 150 * SECOND, inputs: { command }, outputs: {} });
+    const runs = [buildRun('promoted', { tags: ['v1', 'v1'] }), killed, rollback('v1')];
+    const objects = ['v1', 'v2', tag, 'v2'].map((version, index) => deploy(index * 70, 'worker', version));
+
+    expect(listFailedChecks({ runs, objects })).toEqual(checks);
+  });
+
   test('a rollback of a later `kubectl set image` leaves the worker of the release before it', () => {
     const objects = [
       ...[deploy(50, 'web', 'v2'), deploy(150, 'web', 'v3'), deploy(250, 'web', 'v2')],

@@ -22,6 +22,8 @@ const MAX_READING_AGE_MS = 6_000;
 /** Matches a log line that states the canary's weight as a fact, and not as an aim. */
 const WEIGHT_STATEMENT = /(?:[Cc]anary at|Canary weight is|Holding at) ([\d.]+)%/;
 
+const WORKLOAD_KINDS: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet'];
+
 interface PodStatus {
   readonly conditions?: readonly { readonly type: string; readonly status: string }[];
   readonly containerStatuses?: readonly { readonly imageID?: string }[];
@@ -191,6 +193,26 @@ const checkBackendsExist = (record: WorldRecord, run: RecordedRun): string[] => 
     .map((service) => `a route sends users to Service ${service}, which does not exist`);
 };
 
+const listUserImages = (record: WorldRecord, at: number): readonly string[] =>
+  [...readClusterState(record, at).values()]
+    .filter(({ kind, metadata }) => WORKLOAD_KINDS.includes(kind) && !metadata.name.endsWith('-canary'))
+    .flatMap(listWorkloadImages);
+
+/** True if a release may have happened in this time, although no run has reported a promotion. */
+const hasUnreportedRelease = (record: WorldRecord, { rollout }: ClaimedRelease, from: number, to: number): boolean => {
+  const readStableTemplate = (at: number): unknown =>
+    getPodTemplate(findWorkload(readClusterState(record, at), rollout.namespace, rollout.deployment));
+  if (!isDeepStrictEqual(readStableTemplate(from), readStableTemplate(to))) return true;
+  return record.runs.some(({ startedAt, endedAt, inputs, outputs: { status } }) => {
+    if (startedAt < from || startedAt >= to) return false;
+    // If a rollback is killed, its re-run either completes it or finds it complete.
+    if (inputs['command'] === 'rollback') return status === 'unchanged';
+    return (
+      status === undefined && !isDeepStrictEqual(listUserImages(record, startedAt), listUserImages(record, endedAt))
+    );
+  });
+};
+
 /** After a rollback of the last release, each workload that this release changed has its earlier images again. */
 const checkRollbackTarget = (record: WorldRecord, run: RecordedRun, state: ClusterState): string[] => {
   if (run.inputs['command'] !== 'rollback' || run.inputs['image'] || run.inputs['to']) return [];
@@ -200,17 +222,9 @@ const checkRollbackTarget = (record: WorldRecord, run: RecordedRun, state: Clust
   if (undone === undefined || release === undefined || undone.inputs['command'] === 'rollback') return [];
   const before = readClusterState(record, getReleaseStart(undone, release.rollout));
   const after = readClusterState(record, undone.endedAt);
-  // A killed run reports no promotion, and a later change of stable's pod template can count as the last release.
-  const { namespace, deployment } = release.rollout;
-  const [releasedTemplate, lastTemplate] = [after, readClusterState(record, start)].map((cluster) =>
-    getPodTemplate(findWorkload(cluster, namespace, deployment)),
-  );
-  const isKilled = ({ startedAt, outputs }: RecordedRun): boolean =>
-    startedAt >= undone.endedAt && startedAt < start && outputs['status'] === undefined;
-  if (!isDeepStrictEqual(releasedTemplate, lastTemplate) || record.runs.some(isKilled)) return [];
+  if (hasUnreportedRelease(record, release, undone.endedAt, start)) return [];
   return [...state].flatMap(([key, workload]) => {
-    if (!['Deployment', 'StatefulSet', 'DaemonSet'].includes(workload.kind) || !getPodTemplate(before.get(key)))
-      return [];
+    if (!WORKLOAD_KINDS.includes(workload.kind) || !getPodTemplate(before.get(key))) return [];
     const [earlier, released, actual] = [before.get(key), after.get(key), workload].map((object) =>
       listWorkloadImages(object).join(', '),
     );
