@@ -10,6 +10,9 @@ import { inTeam, listObjectNames, TEAM_TOOLS, type Team } from './team.ts';
 
 const SERVICE_LISTS = ['web, api', 'web'];
 const RERUN = { attempt: 2 };
+const OTHER_WORKFLOW = {
+  env: { GITHUB_RUN_NUMBER: '7', GITHUB_WORKFLOW_REF: 'acme/shop/.github/workflows/undo.yml@refs/heads/main' },
+};
 
 const buildApp = (workerTag: string) => [
   ...buildRoutedService('web', '1'),
@@ -135,7 +138,8 @@ test.each(sampleCombinations(TEAM_TOOLS, ['api, web', 'web, api'], (tool, deploy
   'with `$tool`, a re-run of a rollback of $deployment does not bring the added api back',
   ({ tool, deployment }) =>
     inTeam({ tool, inputs: { deployment }, installed: buildRoutedService('web', '1') }, async (team) => {
-      await team.deploy([...buildRoutedService('web', '1'), ...buildRoutedService('api', '1')]);
+      const files = [...buildRoutedService('web', '1'), ...buildRoutedService('api', '1')];
+      await team.deploy(files, {}, buildNumberedRun(41));
       await team.release(buildRollbackInputs(team), buildNumberedRun(42));
 
       const rerun = await team.release(buildRollbackInputs(team), buildNumberedRun(42, RERUN));
@@ -155,17 +159,24 @@ test.each(['worker', 'web'])(
     return inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildFiles('1') }, async (team) => {
       await team.deploy(buildFiles('3'), {}, buildNumberedRun(43));
       await team.deploy(buildFiles('4'), {}, buildNumberedRun(44));
-      const env = {
-        GITHUB_RUN_NUMBER: '7',
-        GITHUB_WORKFLOW_REF: 'acme/shop/.github/workflows/undo.yml@refs/heads/main',
-      };
-      await team.release({ command: 'rollback' }, { env });
+      await team.release({ command: 'rollback' }, OTHER_WORKFLOW);
 
       expectStatus(await team.deploy(buildFiles('2'), {}, buildNumberedRun(42)), 'rejected', 'superseded', 1);
       expect(team.readTags('worker')).toEqual(['3']);
     });
   },
 );
+
+test('a late push is rejected after a rollback has deleted the Deployment that the step names first', () =>
+  inTeam(
+    { tool: 'apply', inputs: { deployment: 'api, web' }, installed: buildRoutedService('web', '1') },
+    async (team) => {
+      await team.deploy(buildApp('3'), {}, buildNumberedRun(43));
+      await team.release({ command: 'rollback' }, OTHER_WORKFLOW);
+
+      expectStatus(await team.deploy(buildApp('2'), {}, buildNumberedRun(42)), 'rejected', 'superseded', 1);
+    },
+  ));
 
 test('the history tells a rollback from a release', () =>
   inTeam({ tool: 'apply', inputs: { deployment: 'web' }, installed: buildApp('1') }, async (team) => {

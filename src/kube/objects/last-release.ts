@@ -14,7 +14,7 @@ export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 export interface LastRelease extends RunAttempt {
   /** True if the last release was made by `command: rollback`. */
   readonly isRollback?: true;
-  /** The last run that released a version, if it needed no canary or a rollback followed it. It only orders runs. */
+  /** The run of the last release, for ordering runs. Set if the other fields describe an earlier canary or a rollback. */
   readonly releasedBy?: RunAttempt;
   /** When a release of only the pod template was promoted on top of a Helm chart or a whole release. */
   readonly templateOnlyAt?: number;

@@ -174,7 +174,7 @@ const runHelmRollbackWithRetry = async (
   const logLine = `Running helm rollback ${helm.command.release} ${target}`;
   let result = await rollBackAfter(latest, logLine);
   if (result.kind === 'failed' && restoredObjects.value.length > 0)
-    result = await rollBackAfter(latest + 1, `${logLine} again. Helm 3 needs two attempts to adopt an object`);
+    result = await rollBackAfter(latest + 1, `${logLine} again. A first attempt can fail on an existing object`);
   return result.kind === 'done' && note !== null ? { kind: 'done', note } : result;
 };
 

@@ -140,17 +140,21 @@ const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject
   return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...previous, ...fields }) };
 };
 
-/** A rollback deletes a Deployment that the release added, also if the step names it first. */
-const findFirstLiveDeployment = async (
+/**
+ * Lists the Deployments whose `last-release` annotation gets this run. A rollback uses only the one that it writes last,
+ * because its re-run stops at any of them. That is the first one that it has not deleted.
+ */
+const listLastReleaseHolders = async (
   context: TaskContext,
   names: readonly string[],
-): Promise<TaskInput<string | null>> => {
+): Promise<TaskInput<readonly string[]>> => {
+  if (!isRollbackPlan(context.plan)) return ok(names);
   for (const name of names) {
     const live = await readLiveObject(context, { ...context.stable, name });
     if (!live.ok) return live;
-    if (live.value !== null) return ok(name);
+    if (live.value !== null) return ok([name]);
   }
-  return ok(null);
+  return ok([]);
 };
 
 /** The moments at which a release writes its record. Each name is also the key of its task. */
@@ -175,8 +179,9 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
   };
   // The next release reads the first Deployment's record, so that one is written last.
   const names = plan.group ?? [stable.name];
-  const lastName = isComplete && context.rollout === null ? await findFirstLiveDeployment(context, names) : ok(null);
-  if (!lastName.ok) return lastName.problem;
+  const endsRelease = isComplete && context.rollout === null;
+  const holders = endsRelease ? await listLastReleaseHolders(context, names) : ok<readonly string[]>([]);
+  if (!holders.ok) return holders.problem;
   for (const name of names.toReversed()) {
     const ref = { ...stable, name };
     const result = await writeWithConflictRetry(context, ref, (live) => {
@@ -189,7 +194,7 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
         return null;
       const annotations = {
         [RELEASE_RECORD_ANNOTATION]: JSON.stringify(buildRecord(live)),
-        ...(name === lastName.value && buildLastReleaseAnnotation(context, live)),
+        ...(holders.value.includes(name) && buildLastReleaseAnnotation(context, live)),
       };
       return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));
     });
