@@ -6,56 +6,25 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 // Every worker strips types from the same modules and compiles them, so they share a compile cache.
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled');
 
-/** Tests that run whole releases. */
-const ACCEPTANCE_TESTS = 'test/{acceptance,explore,scenarios}/**/*.test.ts';
-/** All scenarios, for `npm run scenarios`. `npm test` runs only a sample, and the table of configuration errors. */
-const SCENARIO_TESTS = 'test/scenarios/part-*.test.ts';
+// A test's folder decides its project. test/README.md says what belongs in each.
+/** Tests that run in virtual time. */
+const VIRTUAL_TIME_TESTS = 'test/{acceptance,explore,scenarios,sandbox}/**/*.test.ts';
 /**
- * The acceptance tests of `npm test`, which must finish in four minutes on 2 cores. They cover each main feature once.
- * `npm run test:slow` runs all others, so a new file does not slow `npm test` down.
+ * The part of them that `npm test` runs, which must finish in four minutes on 2 cores. `npm run test:slow` runs all
+ * others, so a new file does not slow `npm test` down.
  */
-const QUICK_ACCEPTANCE_TESTS = [
-  'test/acceptance/{bad-release,commands,config,conflict,crash-points,engines,leaks,metrics-trouble}.test.ts',
-  'test/acceptance/{not-ready,plan,rollback,routers,rules,secrets,sweep,watchdog}.test.ts',
-  'test/acceptance/{application,application-cases,application-data,released-application,load}.test.ts',
-  'test/acceptance/cancel-points.posix.test.ts',
-  'test/explore/*.test.ts',
-  'test/scenarios/{config,some}.test.ts',
-];
-/**
- * These tests need a real process, for its post step, signals, proxy settings or lazily loaded code. The other
- * acceptance tests run the same code in virtual time. `npm run test:slow` runs them, because the bundle takes a minute
- * to build.
- */
-const REAL_PROCESS_TESTS = [
-  'test/acceptance/{good-release,migrate,proxy}.test.ts',
-  'test/acceptance/cancel.posix.test.ts',
-];
-/** Tests of the packed CLI as a real process, mostly in a pseudo-terminal. */
-const CLI_TESTS = 'test/unit/cli/*.posix.test.ts';
-/**
- * Tests of the sandbox itself, which also run in virtual time. The runner's tests are excluded, because they start real
- * processes.
- */
-const SANDBOX_TESTS = 'test/sandbox/tests/**/!(runner).test.ts';
+const QUICK_TESTS = ['test/acceptance/*/quick/*.test.ts', 'test/{explore,scenarios}/*.test.ts'];
+const SCENARIO_TESTS = 'test/scenarios/all/*.test.ts';
 /** The e2e suite `conformance` runs these against its stack. */
 const E2E_CONFORMANCE_TESTS = 'test/e2e/conformance/*.test.ts';
-/** These tests wait for real shells and servers, so they run in `npm test` but not in `npm run test:unit`. */
-const INTEGRATION_TESTS = [
-  'test/unit/rollout/watchdog/script.posix.test.ts',
-  'test/unit/providers/*/conformance.test.ts',
-  'test/unit/providers/prometheus/prometheus.test.ts',
-];
-/** These tests change or observe process-wide state: the environment, clock, signals, warnings and proxies. */
-const ISOLATED_TESTS = [
-  'test/unit/action/{files,runner}.test.ts',
-  'test/unit/kube/client/credentials.test.ts',
-  'test/unit/kube/kubeconfig/properties.test.ts',
-  'test/unit/system/http/**/*.test.ts',
-  'test/e2e/stack/tests/pods.test.ts',
-];
 // Windows kills a process on any signal, so cancellation cannot be tested there.
 const UNSUPPORTED_ON_PLATFORM = process.platform === 'win32' ? ['test/**/*.posix.test.ts'] : [];
+
+const selectFolder = (name: string): { name: string; include: string[]; exclude: string[] } => ({
+  name,
+  include: [`test/${name}/**/*.test.ts`],
+  exclude: UNSUPPORTED_ON_PLATFORM,
+});
 
 /** Uses one more worker than there are cores, because real processes mostly wait. */
 const WORKERS = availableParallelism() + 1;
@@ -110,25 +79,20 @@ export default defineConfig({
           name: 'units',
           include: ['test/**/*.test.ts'],
           exclude: [
-            ACCEPTANCE_TESTS,
-            SANDBOX_TESTS,
+            VIRTUAL_TIME_TESTS,
             E2E_CONFORMANCE_TESTS,
-            CLI_TESTS,
-            ...INTEGRATION_TESTS,
-            ...ISOLATED_TESTS,
+            'test/{integration,isolated,processes,cli}/**',
             ...UNSUPPORTED_ON_PLATFORM,
           ],
         },
       },
-      {
-        test: { ...THREAD_OPTIONS, name: 'integration', include: INTEGRATION_TESTS, exclude: UNSUPPORTED_ON_PLATFORM },
-      },
-      { test: { ...COMMON_OPTIONS, name: 'units-alone', include: ISOLATED_TESTS, exclude: UNSUPPORTED_ON_PLATFORM } },
+      { test: { ...THREAD_OPTIONS, ...selectFolder('integration') } },
+      { test: { ...COMMON_OPTIONS, ...selectFolder('isolated') } },
       {
         test: {
           ...VIRTUAL_TIME_OPTIONS,
           name: 'acceptance',
-          include: QUICK_ACCEPTANCE_TESTS,
+          include: QUICK_TESTS,
           exclude: UNSUPPORTED_ON_PLATFORM,
         },
       },
@@ -136,8 +100,8 @@ export default defineConfig({
         test: {
           ...VIRTUAL_TIME_OPTIONS,
           name: 'slow',
-          include: [ACCEPTANCE_TESTS, SANDBOX_TESTS],
-          exclude: [SCENARIO_TESTS, ...QUICK_ACCEPTANCE_TESTS, ...REAL_PROCESS_TESTS, ...UNSUPPORTED_ON_PLATFORM],
+          include: [VIRTUAL_TIME_TESTS],
+          exclude: [SCENARIO_TESTS, ...QUICK_TESTS, ...UNSUPPORTED_ON_PLATFORM],
         },
       },
       {
@@ -153,10 +117,8 @@ export default defineConfig({
       {
         test: {
           ...COMMON_OPTIONS,
-          name: 'processes',
-          include: REAL_PROCESS_TESTS,
-          exclude: UNSUPPORTED_ON_PLATFORM,
-          globalSetup: ['test/global-setup.ts'],
+          ...selectFolder('processes'),
+          globalSetup: ['test/processes/global-setup.ts'],
           maxConcurrency: 5,
           hookTimeout: 120_000,
         },
@@ -164,10 +126,8 @@ export default defineConfig({
       {
         test: {
           ...COMMON_OPTIONS,
-          name: 'cli',
-          include: [CLI_TESTS],
-          exclude: UNSUPPORTED_ON_PLATFORM,
-          globalSetup: ['test/unit/cli/global-setup.ts'],
+          ...selectFolder('cli'),
+          globalSetup: ['test/cli/global-setup.ts'],
           maxConcurrency: 3,
         },
       },

@@ -2,16 +2,16 @@
 // declare. `npm run docs` runs it.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Permission } from '../src/kube/objects/objects.ts';
+import { gatewayApiRouter } from '../src/adapters/routers/gateway-api/gateway-api.ts';
+import type { Permission } from '../src/base/kube/objects/objects.ts';
 import {
   BASE_PERMISSIONS,
   buildServiceProxyPermission,
   formatRoleYaml,
   mergePermissions,
-} from '../src/kube/objects/rbac.ts';
-import { gatewayApiRouter } from '../src/routers/gateway-api/gateway-api.ts';
-import { networkPoliciesCheck } from '../src/rules/policies/copied.ts';
-import { deploymentWorkload } from '../src/workloads/index.ts';
+} from '../src/base/kube/objects/rbac.ts';
+import { deploymentWorkload } from '../src/core/workloads/index.ts';
+import { networkPoliciesCheck } from '../src/preflight/rules/policies/copied.ts';
 
 const ACCOUNT_NAME = 'canary-rollout';
 const APP_NAMESPACE = 'shop';

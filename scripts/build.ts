@@ -62,11 +62,11 @@ export const buildActionBundle = (): string => {
   rmSync(join(root, 'lib'), { recursive: true, force: true });
   runNodeTool('typescript/bin/tsc', '-p', 'tsconfig.build.json');
   copyKubeClientWithoutApi();
-  bundleWithNcc('lib/main.js', 'lib/bundle');
-  // main.ts imports the program from this path.
-  bundleWithNcc('lib/action/program.js', 'lib/bundle/action');
+  bundleWithNcc('lib/front-ends/action.js', 'lib/bundle');
+  // action.ts imports the program from this path.
+  bundleWithNcc('lib/front-ends/action/program.js', 'lib/bundle/action');
   renameSync(join(bundleFolder, 'action/index.js'), join(bundleFolder, 'action/program.js'));
-  writeFileSync(join(bundleFolder, 'licenses.txt'), renderBundleLicences('src/main.ts'));
+  writeFileSync(join(bundleFolder, 'licenses.txt'), renderBundleLicences('src/front-ends/action.ts'));
   writeFileSync(join(bundleFolder, 'post.js'), "import './index.js';\n");
   writeFileSync(stampFile, hash);
   return bundleFolder;
@@ -79,8 +79,8 @@ export const buildActionAndCliBundles = async (): Promise<string> => {
   const bundleFolder = buildActionBundle();
   const licences = join(bundleFolder, 'cli/licenses.txt');
   if (existsSync(licences)) return bundleFolder;
-  await bundleCli(join(root, 'lib/cli/main.js'), join(bundleFolder, 'cli'));
-  writeFileSync(licences, renderBundleLicences('src/cli/main.ts'));
+  await bundleCli(join(root, 'lib/front-ends/cli.js'), join(bundleFolder, 'cli'));
+  writeFileSync(licences, renderBundleLicences('src/front-ends/cli.ts'));
   return bundleFolder;
 };
 

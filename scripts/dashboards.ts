@@ -2,11 +2,11 @@
 // it, and a test checks that the files are up to date.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bindPlaceholders } from '../src/model/placeholders.ts';
-import { buildGrafanaTags } from '../src/notifiers/grafana.ts';
-import type { Preset, PresetVariant } from '../src/ports/preset.ts';
-import { PRESETS } from '../src/providers/presets/index.ts';
-import type { VersionRole } from '../src/util/units.ts';
+import { buildGrafanaTags } from '../src/adapters/notifiers/grafana.ts';
+import { PRESETS } from '../src/adapters/providers/presets/index.ts';
+import { bindPlaceholders } from '../src/base/model/placeholders.ts';
+import type { Preset, PresetVariant } from '../src/base/ports/preset.ts';
+import type { VersionRole } from '../src/base/util/units.ts';
 
 const formatGrafanaVariable = (name: string): string => `\${${name}}`;
 const DATASOURCE = { type: 'prometheus', uid: formatGrafanaVariable('datasource') };

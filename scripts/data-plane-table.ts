@@ -1,7 +1,7 @@
 // Generates the table in docs/concepts/router-blind-spots.md from the routers' data planes.
 
-import type { DataPlane } from '../src/ports/data-plane.ts';
-import { routers } from '../src/routers/index.ts';
+import { routers } from '../src/adapters/routers/index.ts';
+import type { DataPlane } from '../src/base/ports/data-plane.ts';
 import { formatInlineCode, renderDocsTable } from './tables.ts';
 
 const formatStableRequirement = ({ needsReadyStable }: DataPlane): string => {

@@ -2,9 +2,9 @@
 // cluster, Prometheus, GitHub and users are simulated in this process, in virtual time.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { runAction } from '../src/action/program.ts';
-import { startActionProcess } from '../src/action/start.ts';
-import { formatCount, formatDuration } from '../src/util/format.ts';
+import { formatCount, formatDuration } from '../src/base/util/format.ts';
+import { runAction } from '../src/front-ends/action/program.ts';
+import { startActionProcess } from '../src/front-ends/action/start.ts';
 import type { Scenario } from '../test/sandbox/app/scenario.ts';
 import { readExample } from '../test/sandbox/examples/folder.ts';
 import { EXAMPLE_COMMIT, runWithExample } from '../test/sandbox/examples/run-example.ts';

@@ -3,10 +3,10 @@
 
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { METRICS_PROVIDERS } from '../src/adapters/providers/index.ts';
+import { METRICS_VENDORS } from '../src/adapters/providers/vendors/index.ts';
+import { REASONS } from '../src/base/model/reason.ts';
 import { ACTION_OUTPUTS } from '../src/config/inputs/outputs.ts';
-import { REASONS } from '../src/model/reason.ts';
-import { METRICS_PROVIDERS } from '../src/providers/index.ts';
-import { METRICS_VENDORS } from '../src/providers/vendors/index.ts';
 import { renderMinimalRole } from './account.ts';
 import { renderDataPlaneTable } from './data-plane-table.ts';
 import { findVendorDocs } from './doc-sections.ts';

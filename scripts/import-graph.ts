@@ -2,16 +2,19 @@
 import { posix } from 'node:path';
 import { listImportSpecifiers, listRepositoryFiles, readRepositoryFile } from './sources.ts';
 
-/** The subfolders of these folders belong to different layers, so they are drawn separately. */
-const SPLIT_FOLDERS: readonly string[] = ['rollout', 'kube'];
-
-/** Nearly every module imports these, so arrows to them would show nothing. */
-const SHARED_MODULES: readonly string[] = ['findings', 'kube/objects', 'ports', 'model', 'util'];
-
-const getModuleName = (file: string): string => {
-  const [, first = '', second = ''] = file.split('/');
-  return SPLIT_FOLDERS.includes(first) ? `${first}/${second}` : first;
+/** The caption of each folder of src/. */
+const CAPTIONS: Readonly<Record<string, string>> = {
+  'front-ends': 'the action and the CLI',
+  releases: 'the commands, whole releases, Flagger and Argo Rollouts',
+  adapters: 'routers, metrics providers, the API server, GitHub',
+  preflight: 'checks the cluster and makes the plan',
+  config: 'turns inputs into a spec',
+  report: 'summary, comment, result and page',
+  core: 'the rollout, the canary analysis and the workloads',
+  base: 'model, stored formats, ports, findings and helpers',
 };
+
+const getModuleName = (file: string): string => file.split('/')[1] ?? '';
 
 type ModuleGraph = ReadonlyMap<string, ReadonlySet<string>>;
 
@@ -19,14 +22,13 @@ const buildModuleGraph = (): ModuleGraph => {
   const imports = new Map<string, Set<string>>();
   for (const file of listRepositoryFiles('src/**/*.ts')) {
     const from = getModuleName(file);
-    if (SHARED_MODULES.includes(from)) continue;
     const targets = imports.get(from) ?? new Set<string>();
     imports.set(from, targets);
     for (const specifier of listImportSpecifiers(readRepositoryFile(file)).filter((candidate) =>
       candidate.startsWith('.'),
     )) {
       const to = getModuleName(posix.join(posix.dirname(file), specifier));
-      if (to !== from && !SHARED_MODULES.includes(to)) targets.add(to);
+      if (to !== from) targets.add(to);
     }
   }
   return imports;
@@ -58,9 +60,11 @@ const toMermaidId = (name: string): string => name.replaceAll(/\W/g, '_');
  */
 export const renderImportGraph = (): string => {
   const imports = computeTransitiveReduction(buildModuleGraph());
-  const nodes = [...imports.keys()].sort().map((name) => `  ${toMermaidId(name)}["${name}"]`);
+  const nodes = [...imports.keys()]
+    .sort()
+    .map((name) => `  ${toMermaidId(name)}["<b>${name}/</b><br>${CAPTIONS[name]}"]`);
   const arrows = [...imports].flatMap(([from, targets]) =>
     [...targets].map((to) => `  ${toMermaidId(from)} --> ${toMermaidId(to)}`),
   );
-  return ['```mermaid', 'flowchart LR', ...nodes, ...arrows.sort(), '```'].join('\n');
+  return ['```mermaid', 'flowchart TD', ...nodes, ...arrows.sort(), '```'].join('\n');
 };

@@ -6,9 +6,9 @@
 // With FOLDER, its kubectl or Helm converts the manifests that the built-in parser rejects.
 import { tmpdir } from 'node:os';
 import { json } from 'node:stream/consumers';
-import { createLocalTools } from '../src/system/tools.ts';
-import { readManifestObjects } from '../src/whole-release/objects/convert.ts';
-import { parseKubeObjects } from '../src/whole-release/objects/documents.ts';
+import { createLocalTools } from '../src/adapters/system/tools.ts';
+import { readManifestObjects } from '../src/releases/whole-release/objects/convert.ts';
+import { parseKubeObjects } from '../src/releases/whole-release/objects/documents.ts';
 
 const [toolFolder] = process.argv.slice(2);
 const environment = { PATH: toolFolder, HOME: process.env['HOME'] };

@@ -4,11 +4,11 @@
 //
 //    node scripts/render-chart.ts HELM_FOLDER WORKSPACE NAMESPACE
 import { json } from 'node:stream/consumers';
+import { createLocalTools } from '../src/adapters/system/tools.ts';
 import { createSecretMasker } from '../src/config/secrets/masker.ts';
-import { createLocalTools } from '../src/system/tools.ts';
-import { createHelmClient } from '../src/whole-release/helm/client.ts';
-import { parseHelmCommand } from '../src/whole-release/helm/command.ts';
-import { helmFlagTakesValue } from '../src/whole-release/helm/flags.ts';
+import { createHelmClient } from '../src/releases/whole-release/helm/client.ts';
+import { parseHelmCommand } from '../src/releases/whole-release/helm/command.ts';
+import { helmFlagTakesValue } from '../src/releases/whole-release/helm/flags.ts';
 
 const [helmFolder = '', workspace = '', namespace = ''] = process.argv.slice(2);
 const { kubeconfig, lines, flags } = (await json(process.stdin)) as {

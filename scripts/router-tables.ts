@@ -1,12 +1,16 @@
 // Generates the tables in docs/routers from the router registry and the rows of the e2e suite.
 
-import { getApiGroup, type Permission } from '../src/kube/objects/objects.ts';
-import { mergePermissions } from '../src/kube/objects/rbac.ts';
-import type { TrafficRouter } from '../src/ports/traffic-router.ts';
-import { GATEWAY_PROFILES, type GatewayProfile, GENERIC_GATEWAY_PROFILE } from '../src/routers/gateway-api/profiles.ts';
-import { routers } from '../src/routers/index.ts';
-import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
-import { formatDuration } from '../src/util/format.ts';
+import {
+  GATEWAY_PROFILES,
+  type GatewayProfile,
+  GENERIC_GATEWAY_PROFILE,
+} from '../src/adapters/routers/gateway-api/profiles.ts';
+import { routers } from '../src/adapters/routers/index.ts';
+import { UNSUPPORTED_ROUTERS } from '../src/adapters/routers/unsupported.ts';
+import { getApiGroup, type Permission } from '../src/base/kube/objects/objects.ts';
+import { mergePermissions } from '../src/base/kube/objects/rbac.ts';
+import type { TrafficRouter } from '../src/base/ports/traffic-router.ts';
+import { formatDuration } from '../src/base/util/format.ts';
 import { ALL_ROUTER_ROWS, type RouterRow } from '../test/e2e/suites/routers/rows.ts';
 import { findRouterDocs } from './doc-sections.ts';
 import { formatInlineCode, renderDocsTable } from './tables.ts';

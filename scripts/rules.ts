@@ -1,16 +1,16 @@
 // Generates the sections of docs/reference/rules.md.
-import { APPLICATION_CATALOG } from '../src/findings/catalog/application.ts';
-import { CLUSTER_CATALOG } from '../src/findings/catalog/cluster.ts';
-import { CONFIG_CATALOG } from '../src/findings/catalog/config.ts';
-import { EXTERNAL_CATALOG } from '../src/findings/catalog/external.ts';
-import { LOAD_CATALOG } from '../src/findings/catalog/load.ts';
-import { METRICS_CATALOG } from '../src/findings/catalog/metrics.ts';
-import { POLICIES_CATALOG } from '../src/findings/catalog/policies.ts';
-import { ROLLOUT_CATALOG } from '../src/findings/catalog/rollout.ts';
-import { ROUTES_CATALOG } from '../src/findings/catalog/routes.ts';
-import type { FindingDefinition } from '../src/findings/catalog/rule.ts';
-import { STICKY_CATALOG } from '../src/findings/catalog/sticky.ts';
-import { WORKLOAD_CATALOG } from '../src/findings/catalog/workload.ts';
+import { APPLICATION_CATALOG } from '../src/base/findings/catalog/application.ts';
+import { CLUSTER_CATALOG } from '../src/base/findings/catalog/cluster.ts';
+import { CONFIG_CATALOG } from '../src/base/findings/catalog/config.ts';
+import { EXTERNAL_CATALOG } from '../src/base/findings/catalog/external.ts';
+import { LOAD_CATALOG } from '../src/base/findings/catalog/load.ts';
+import { METRICS_CATALOG } from '../src/base/findings/catalog/metrics.ts';
+import { POLICIES_CATALOG } from '../src/base/findings/catalog/policies.ts';
+import { ROLLOUT_CATALOG } from '../src/base/findings/catalog/rollout.ts';
+import { ROUTES_CATALOG } from '../src/base/findings/catalog/routes.ts';
+import type { FindingDefinition } from '../src/base/findings/catalog/rule.ts';
+import { STICKY_CATALOG } from '../src/base/findings/catalog/sticky.ts';
+import { WORKLOAD_CATALOG } from '../src/base/findings/catalog/workload.ts';
 import { formatInlineCode } from './tables.ts';
 
 /** The catalogues of pre-flight rules, keyed by their heading in the docs. */

@@ -8,7 +8,7 @@ const ROOT = join(import.meta.dirname, '..');
 const isPackage = (id: string): boolean => !id.startsWith('.') && !id.startsWith(ROOT);
 
 const hash = createHash('sha256');
-for (const entry of ['src/main.ts', 'src/cli/main.ts']) {
+for (const entry of ['src/front-ends/action.ts', 'src/front-ends/cli.ts']) {
   const build = await rolldown({ input: join(ROOT, entry), platform: 'node', external: isPackage, logLevel: 'silent' });
   const { output } = await build.generate({ format: 'esm', minify: true, codeSplitting: false, comments: false });
   hash.update(output[0].code);

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** The canary analysis' golden file, which has one verdict for each case. */
-const GOLDEN_FILE = join(import.meta.dirname, '../test/unit/analysis/verdicts.txt');
+const GOLDEN_FILE = join(import.meta.dirname, '../test/unit/core/analysis/verdicts.txt');
 
 /** Pairs each verdict's label in the docs with the golden case whose sentence illustrates it. */
 const DOCUMENTED_VERDICTS: readonly (readonly [verdict: string, story: string])[] = [
@@ -36,7 +36,7 @@ export const buildVerdictRows = (): readonly (readonly [verdict: string, sentenc
   const sentencesByCase = readSentencesByCase();
   return DOCUMENTED_VERDICTS.map(([verdict, caseName]) => {
     const [sentence] = sentencesByCase.get(caseName) ?? [];
-    if (sentence === undefined) throw new Error(`test/unit/analysis/verdicts.txt has no case "${caseName}"`);
+    if (sentence === undefined) throw new Error(`test/unit/core/analysis/verdicts.txt has no case "${caseName}"`);
     return [verdict, sentence];
   });
 };

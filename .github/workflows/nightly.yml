@@ -26,7 +26,7 @@ jobs:
       - run: npm ci
       - run: FULL=1 npm test
       - run: FULL=1 npm run test:slow
-      - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run --project units test/unit/rollout/machine/walk.test.ts
+      - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run --project units test/unit/core/rollout/machine/walk.test.ts
 
   e2e:
     name: e2e, full form

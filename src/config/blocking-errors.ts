@@ -1,8 +1,8 @@
 // Decides which configuration errors stop a command that acts on existing rollouts.
 
-import type { Position } from '../findings/finding.ts';
-import type { ConfigFinding } from '../findings/position.ts';
-import type { ControlSpec } from '../model/spec.ts';
+import type { Position } from '../base/findings/finding.ts';
+import type { ConfigFinding } from '../base/findings/position.ts';
+import type { ControlSpec } from '../base/model/spec.ts';
 import { targetsAllNamespaces } from './control-spec.ts';
 import { isEmergencyCommand } from './inputs/commands.ts';
 import { findInputDefinition, INPUT_NAMES, type InputName } from './inputs/inputs.ts';

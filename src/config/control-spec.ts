@@ -1,4 +1,4 @@
-import type { ControlSpec, Until } from '../model/spec.ts';
+import type { ControlSpec, Until } from '../base/model/spec.ts';
 import { isNamespaceWideCommand } from './inputs/commands.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';
 import { readValidMetricSources } from './providers/providers.ts';

@@ -1,13 +1,13 @@
 // Merges the inputs and the config file into one reader, which the parser of each input uses.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
 import {
   buildWholeInputPosition,
   type ConfigFinding,
   createConfigFinding,
   downgradeToWarning,
-} from '../findings/position.ts';
-import type { FindConversions } from '../kube/manifests/read.ts';
+} from '../base/findings/position.ts';
+import type { FindConversions } from '../base/kube/manifests/read.ts';
 import { type ConfigFile, parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';
 import { STRINGIFIED_ARRAY_OR_OBJECT } from './hints/image.ts';

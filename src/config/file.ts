@@ -1,4 +1,4 @@
-import { type ConfigFinding, createConfigFinding } from '../findings/position.ts';
+import { type ConfigFinding, createConfigFinding } from '../base/findings/position.ts';
 import {
   applyOverrides,
   ENVIRONMENTS_KEY,

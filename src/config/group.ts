@@ -1,12 +1,12 @@
 // Reads the configuration of a step that names several Deployments. It is parsed once for each, with that Deployment's
 // overrides from `services`.
 
-import type { Finding } from '../findings/finding.ts';
-import { createFinding } from '../findings/finding.ts';
-import type { ConfigFinding } from '../findings/position.ts';
-import { buildWholeInputPosition, createConfigFinding } from '../findings/position.ts';
-import { MAX_GROUP_SIZE } from '../model/application.ts';
-import type { Spec } from '../model/spec.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import { createFinding } from '../base/findings/finding.ts';
+import type { ConfigFinding } from '../base/findings/position.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../base/findings/position.ts';
+import { MAX_GROUP_SIZE } from '../base/model/application.ts';
+import type { Spec } from '../base/model/spec.ts';
 import type { RawConfigText } from './create-reader.ts';
 import { createConfigReader, listSetInputNames } from './create-reader.ts';
 import { parseConfigFile } from './file.ts';

@@ -1,6 +1,6 @@
 // Normalises the different ways to write an input: surrounding quotes, list syntax and boolean synonyms.
 
-import { getOwnValue } from '../util/shape.ts';
+import { getOwnValue } from '../base/util/shape.ts';
 import { findInputDefinition, type InputName } from './inputs/inputs.ts';
 import { extractImagesFromJson } from './release/build-output.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';

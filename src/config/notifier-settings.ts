@@ -1,6 +1,6 @@
 // Reads the inputs for notification targets, such as Slack, Teams and PagerDuty.
 
-import type { NotifierSettings } from '../model/notification.ts';
+import type { NotifierSettings } from '../base/model/notification.ts';
 import { getInputDefinition, type InputName } from './inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/notifier-inputs.ts';
 import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';

@@ -1,8 +1,8 @@
 // Parses each input on its own. Checks that involve several inputs are in release/conflicts.ts.
 
-import type { ConfiguredMetric } from '../model/metric-spec.ts';
-import type { ProviderSpec } from '../model/providers-spec.ts';
-import type { ImageChange, RouteChoice, Spec, StepSpec } from '../model/spec.ts';
+import type { ConfiguredMetric } from '../base/model/metric-spec.ts';
+import type { ProviderSpec } from '../base/model/providers-spec.ts';
+import type { ImageChange, RouteChoice, Spec, StepSpec } from '../base/model/spec.ts';
 import { readAnalysisSpec } from './metrics/analysis.ts';
 import { moveLogsPresetToAnalysis } from './metrics/logs-preset.ts';
 import { readMetricList } from './metrics/metrics.ts';

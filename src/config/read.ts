@@ -1,7 +1,7 @@
-import { withoutAllowedWarnings } from '../findings/allow.ts';
-import type { Finding } from '../findings/finding.ts';
-import { type ConfigFinding, createConfigFinding, downgradeToWarning } from '../findings/position.ts';
-import type { ControlSpec, Spec } from '../model/spec.ts';
+import { withoutAllowedWarnings } from '../base/findings/allow.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import { type ConfigFinding, createConfigFinding, downgradeToWarning } from '../base/findings/position.ts';
+import type { ControlSpec, Spec } from '../base/model/spec.ts';
 import { selectErrorsThatBlockCommand } from './blocking-errors.ts';
 import { buildControlSpec } from './control-spec.ts';
 import { type CollectedFindings, createConfigReader, listSetInputNames, type RawConfigText } from './create-reader.ts';

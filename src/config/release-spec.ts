@@ -1,6 +1,6 @@
 // Builds the spec for a release from the parsed inputs.
 
-import type { ImageChange, Spec } from '../model/spec.ts';
+import type { ImageChange, Spec } from '../base/model/spec.ts';
 import { relativiseMetricUrls } from './endpoints/web.ts';
 import { applyVersionSelectorChecks } from './metrics/version-selectors.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';

@@ -1,6 +1,6 @@
-import type { Finding } from '../findings/finding.ts';
-import type { ConfigFinding } from '../findings/position.ts';
-import type { ControlSpec, Spec } from '../model/spec.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import type { ConfigFinding } from '../base/findings/position.ts';
+import type { ControlSpec, Spec } from '../base/model/spec.ts';
 import type { Settings } from './settings.ts';
 
 /**

@@ -1,5 +1,5 @@
-import { CLUSTER_NAME_RULE, isClusterName } from '../model/cluster-name.ts';
-import type { NotifierSettings } from '../model/notification.ts';
+import { CLUSTER_NAME_RULE, isClusterName } from '../base/model/cluster-name.ts';
+import type { NotifierSettings } from '../base/model/notification.ts';
 import { type FleetSettings, readEnvironmentAndMultiClusterInputs } from './fleet/settings.ts';
 import { readNotifierSettings } from './notifier-settings.ts';
 import { warnOfSuspectUrlsAndHeaders } from './providers/providers.ts';

@@ -1,12 +1,12 @@
 // Discovers an app's request counters from the metrics provider. Apps name their counters freely, so no list of names
 // is complete.
 
-import type { MetricSpec } from '../model/metric-spec.ts';
-import type { BoundQuery, Series } from '../model/sample.ts';
-import type { MetricsProvider } from '../ports/metrics-provider.ts';
-import type { PresetVariant } from '../ports/preset.ts';
-import { getHttpStatusClass, HTTP_ERROR_PATTERN, isStatusLabel } from '../promql/statuses.ts';
-import type { Ms } from '../util/units.ts';
+import type { MetricSpec } from '../base/model/metric-spec.ts';
+import type { BoundQuery, Series } from '../base/model/sample.ts';
+import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
+import type { PresetVariant } from '../base/ports/preset.ts';
+import { getHttpStatusClass, HTTP_ERROR_PATTERN, isStatusLabel } from '../base/promql/statuses.ts';
+import type { Ms } from '../base/util/units.ts';
 import { ALL_POD_MATCHERS } from './preset-pod-labels.ts';
 
 /**

@@ -1,12 +1,12 @@
 // Waits for the metrics provider to scrape stable's new pods.
 
-import type { Finding } from '../findings/finding.ts';
-import type { ObjectCache } from '../kube/objects/objects.ts';
-import type { JournalEntry } from '../model/journal.ts';
-import type { Target } from '../model/target.ts';
-import type { Clock } from '../ports/clock.ts';
-import type { Workload } from '../ports/workload.ts';
-import type { Ms } from '../util/units.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import type { ObjectCache } from '../base/kube/objects/objects.ts';
+import type { JournalEntry } from '../base/model/journal.ts';
+import type { Target } from '../base/model/target.ts';
+import type { Clock } from '../base/ports/clock.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import type { Ms } from '../base/util/units.ts';
 
 interface WaitContext {
   readonly clock: Clock;

@@ -1,15 +1,15 @@
 // Reads stable's metrics from before the rollout, and calibrates the canary analysis with them.
 
-import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
-import { calibrateMetric } from '../analysis/service/calibration.ts';
-import { computeHistoricalRequestRate } from '../analysis/service/traffic-estimate.ts';
-import { withoutProbesInHistory } from '../analysis/service/user-history.ts';
-import { createFinding, type Finding } from '../findings/finding.ts';
-import type { LatencySpec } from '../model/metric-spec.ts';
-import type { BoundQuery, Sample } from '../model/sample.ts';
-import type { MetricsProvider } from '../ports/metrics-provider.ts';
-import type { PlanInputs } from '../rollout/machine/make-plan.ts';
-import type { Ms } from '../util/units.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { LatencySpec } from '../base/model/metric-spec.ts';
+import type { BoundQuery, Sample } from '../base/model/sample.ts';
+import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
+import type { Ms } from '../base/util/units.ts';
+import type { EvidenceSpec } from '../core/analysis/comparison/verdict.ts';
+import { calibrateMetric } from '../core/analysis/service/calibration.ts';
+import { computeHistoricalRequestRate } from '../core/analysis/service/traffic-estimate.ts';
+import { withoutProbesInHistory } from '../core/analysis/service/user-history.ts';
+import type { PlanInputs } from '../core/rollout/machine/make-plan.ts';
 import { readMetricHistory } from './history.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 import { withStableBaselineFailureRatio } from './preset-signals.ts';

@@ -1,6 +1,6 @@
 // Decides whether Helm will overwrite an object that the rollout writes.
-import { toCacheKey } from '../kube/objects/objects.ts';
-import type { RuleContext } from '../ports/rule.ts';
+import { toCacheKey } from '../base/kube/objects/objects.ts';
+import type { RuleContext } from '../base/ports/rule.ts';
 
 /** True if the Helm chart contains stable's autoscaler, or a route whose fields the router writes. */
 export const isRouteOrAutoscalerInHelmChart = ({

@@ -1,5 +1,5 @@
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { canRouteAcrossNamespaces } from '../kube/objects/cross-namespace.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { canRouteAcrossNamespaces } from '../base/kube/objects/cross-namespace.ts';
 import {
   createListRef,
   createObjectRef,
@@ -11,19 +11,19 @@ import {
   type ObjectRef,
   type ReadRef,
   SERVICE,
-} from '../kube/objects/objects.ts';
-import type { ServiceHost } from '../kube/objects/service-host.ts';
-import type { RouteChoice, Spec } from '../model/spec.ts';
-import type { Target, UnroutedTarget } from '../model/target.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { TrafficPathKind } from '../ports/rule.ts';
-import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
-import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import type { RouteSupport } from '../rollout/reconciler/context.ts';
-import { EMPTY_CACHE, mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { findClosestName, formatNameList } from '../util/name-suggestions.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+} from '../base/kube/objects/objects.ts';
+import type { ServiceHost } from '../base/kube/objects/service-host.ts';
+import type { RouteChoice, Spec } from '../base/model/spec.ts';
+import type { Target, UnroutedTarget } from '../base/model/target.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { TrafficPathKind } from '../base/ports/rule.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../base/ports/traffic-router.ts';
+import type { UnsupportedRouter } from '../base/ports/unsupported-router.ts';
+import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
+import { findClosestName, formatNameList } from '../base/util/name-suggestions.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
+import type { RouteSupport } from '../core/rollout/reconciler/context.ts';
+import { EMPTY_CACHE, mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { discoverRoute, type RequestedRoutes, type RouteSelection } from './find-route.ts';
 import { discoverServedKinds } from './route-candidates.ts';
 import { checkRouteInUnsupportedGroup, checkUnsupportedMesh } from './unsupported-routes.ts';

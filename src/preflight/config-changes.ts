@@ -1,17 +1,17 @@
 // Finds the names of the settings that a release changes, so that reports can tell two versions of one image apart.
 
-import { listChangedPaths } from '../kube/objects/changed-paths.ts';
+import { listChangedPaths } from '../base/kube/objects/changed-paths.ts';
 import {
   type ConfigName,
   isSameConfigMapOrSecret,
   listReferencedConfigMapsAndSecrets,
   withReferencesToConfigCopies,
-} from '../kube/objects/config-names.ts';
-import { CONFIG_MAP, createObjectRef, type KubeObject, SECRET } from '../kube/objects/objects.ts';
-import { withoutConfigVersion, withoutRestartMarkers } from '../kube/objects/restarts.ts';
-import { type ConfigChange, type ConfigChanges, collectConfigChanges } from '../model/config-changes.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+} from '../base/kube/objects/config-names.ts';
+import { CONFIG_MAP, createObjectRef, type KubeObject, SECRET } from '../base/kube/objects/objects.ts';
+import { withoutConfigVersion, withoutRestartMarkers } from '../base/kube/objects/restarts.ts';
+import { type ConfigChange, type ConfigChanges, collectConfigChanges } from '../base/model/config-changes.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../base/util/shape.ts';
 
 interface ConfigReadContext {
   readonly cluster: Pick<Cluster, 'read'>;

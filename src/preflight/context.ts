@@ -1,16 +1,16 @@
 // Declares the input that the pre-flight steps share.
 
-import type { Finding } from '../findings/finding.ts';
-import type { Permission } from '../kube/objects/objects.ts';
-import type { RunInfo } from '../model/plan.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { MetricsProvider } from '../ports/metrics-provider.ts';
-import type { Preset } from '../ports/preset.ts';
-import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
-import type { Watchdog } from '../ports/watchdog.ts';
-import type { Workload } from '../ports/workload.ts';
-import type { JobDependencies, RouteSupport } from '../rollout/reconciler/context.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import type { Permission } from '../base/kube/objects/objects.ts';
+import type { RunInfo } from '../base/model/plan.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
+import type { Preset } from '../base/ports/preset.ts';
+import type { ClusterCheck, RuleContext } from '../base/ports/rule.ts';
+import type { Watchdog } from '../base/ports/watchdog.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import type { JobDependencies, RouteSupport } from '../core/rollout/reconciler/context.ts';
 
 export interface PreflightInput
   extends RouteSupport,

@@ -1,8 +1,8 @@
 // Lists the RBAC permissions that follow from the configuration, before the workload or its route is read.
 
-import { listCopyPermissions } from '../kube/objects/copied-kinds.ts';
-import type { Permission } from '../kube/objects/objects.ts';
-import { BASE_PERMISSIONS } from '../kube/objects/rbac.ts';
+import { listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
+import type { Permission } from '../base/kube/objects/objects.ts';
+import { BASE_PERMISSIONS } from '../base/kube/objects/rbac.ts';
 import { findRouterNamedByRouteInput } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { listLoadTestPermissions } from './load.ts';

@@ -1,14 +1,14 @@
 // Chooses the policies to copy for the canary when `copy` does not list them.
 
-import type { Finding } from '../findings/finding.ts';
-import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
-import { createListRef } from '../kube/objects/objects.ts';
-import { COPIED_KINDS, type CopiedKind } from '../model/spec.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { WorkloadRequest } from '../ports/workload.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
+import { createListRef } from '../base/kube/objects/objects.ts';
+import { COPIED_KINDS, type CopiedKind } from '../base/model/spec.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { WorkloadRequest } from '../base/ports/workload.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
 import { findDeniedPermissions } from './rbac.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 /**
  * These kinds are copied for the canary only if the `copy` input lists them. They matter to only one router, so users

@@ -1,17 +1,17 @@
 // Reads the namespace, and waits up to two minutes for transient errors to clear.
 
-import type { Finding } from '../findings/finding.ts';
-import type { ObjectCache } from '../kube/objects/objects.ts';
-import type { JournalEntry } from '../model/journal.ts';
-import type { Clock } from '../ports/clock.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import { readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { type Ms, ok, problem, type Result } from '../util/units.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import type { ObjectCache } from '../base/kube/objects/objects.ts';
+import type { JournalEntry } from '../base/model/journal.ts';
+import type { Clock } from '../base/ports/clock.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
+import { type Ms, ok, problem, type Result } from '../base/util/units.ts';
+import { readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { withInferredService } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { type RequestWithCopies, withDefaultPolicyCopies } from './default-copies.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import { checkNamespaceExistsIfListsAreEmpty } from './validate-namespace.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 

@@ -1,9 +1,9 @@
 // Sends every write of a rollout with `dryRun=All`.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { listChangedPaths } from '../kube/objects/changed-paths.ts';
-import { createRolloutFencingTokens, type FencingGuard } from '../kube/objects/fencing-tokens.ts';
-import { buildAddOperation } from '../kube/objects/json-patch.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { listChangedPaths } from '../base/kube/objects/changed-paths.ts';
+import { createRolloutFencingTokens, type FencingGuard } from '../base/kube/objects/fencing-tokens.ts';
+import { buildAddOperation } from '../base/kube/objects/json-patch.ts';
 import {
   formatObjectRef,
   getCachedObject,
@@ -11,23 +11,23 @@ import {
   type ObjectCache,
   toCacheKey,
   type WriteRequest,
-} from '../kube/objects/objects.ts';
-import type { Plan } from '../model/plan.ts';
-import type { WorkloadStage } from '../model/rollout.ts';
-import type { Target } from '../model/target.ts';
-import { buildTrafficSplitFromWeight } from '../model/traffic.ts';
-import { getWorkloadKind } from '../model/workload-kind.ts';
-import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Watchdog } from '../ports/watchdog.ts';
-import type { Workload } from '../ports/workload.ts';
-import { buildTakeOwnershipPatch, withoutFencingTokenTests } from '../rollout/reconciler/fencing.ts';
-import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { listRouterCreatedRefs, selectDryRunnableRequests } from '../rollout/reconciler/router-objects.ts';
-import { buildWatchdogDryRunRequests } from '../rollout/reconciler/watchdog.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+} from '../base/kube/objects/objects.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { WorkloadStage } from '../base/model/rollout.ts';
+import type { Target } from '../base/model/target.ts';
+import { buildTrafficSplitFromWeight } from '../base/model/traffic.ts';
+import { getWorkloadKind } from '../base/model/workload-kind.ts';
+import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import type { Watchdog } from '../base/ports/watchdog.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import { isRecord, toCanonicalJson, type UnknownRecord } from '../base/util/shape.ts';
+import { buildTakeOwnershipPatch, withoutFencingTokenTests } from '../core/rollout/reconciler/fencing.ts';
+import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
+import { listRouterCreatedRefs, selectDryRunnableRequests } from '../core/rollout/reconciler/router-objects.ts';
+import { buildWatchdogDryRunRequests } from '../core/rollout/reconciler/watchdog.ts';
 import type { PreflightInput } from './context.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import { withManifestLocationAdvice } from './validate-references.ts';
 
 /** The value that dry runs use in place of the lock holder's token, because they hold no lock. */

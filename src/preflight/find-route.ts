@@ -1,11 +1,11 @@
 // Finds the route that points to the Service when `route` does not name one.
 
-import type { Finding } from '../findings/finding.ts';
-import type { ObjectCache, ObjectRef } from '../kube/objects/objects.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { StableService, TrafficRouter } from '../ports/traffic-router.ts';
-import type { RouteSupport } from '../rollout/reconciler/context.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import type { ObjectCache, ObjectRef } from '../base/kube/objects/objects.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
+import type { RouteSupport } from '../core/rollout/reconciler/context.ts';
 import { findRoutesWithSeveralRouters, listRouteCandidates, type RouteCandidate } from './route-candidates.ts';
 import {
   buildAmbiguousRouteFinding,

@@ -1,15 +1,15 @@
-import { downgradeAllowedErrors } from '../findings/allow.ts';
-import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
-import { asBuiltInKind, type PodTemplate } from '../kube/objects/built-in.ts';
-import { truncateNameWithHash } from '../kube/objects/fencing-tokens.ts';
-import { getImageRepository } from '../kube/objects/image-name.ts';
-import { createListRef, createObjectRef, DEPLOYMENT, formatObjectRef, POD } from '../kube/objects/objects.ts';
-import { formatRolesPerNamespace } from '../kube/objects/rbac.ts';
-import type { FirstRelease, ReleaseSubject } from '../model/outcome.ts';
-import type { PreparedFirstRelease } from '../rollout/reconciler/first-release.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { asRecord } from '../util/shape.ts';
-import type { Json } from '../util/units.ts';
+import { downgradeAllowedErrors } from '../base/findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../base/findings/finding.ts';
+import { asBuiltInKind, type PodTemplate } from '../base/kube/objects/built-in.ts';
+import { truncateNameWithHash } from '../base/kube/objects/fencing-tokens.ts';
+import { getImageRepository } from '../base/kube/objects/image-name.ts';
+import { createListRef, createObjectRef, DEPLOYMENT, formatObjectRef, POD } from '../base/kube/objects/objects.ts';
+import { formatRolesPerNamespace } from '../base/kube/objects/rbac.ts';
+import type { FirstRelease, ReleaseSubject } from '../base/model/outcome.ts';
+import { asRecord } from '../base/util/shape.ts';
+import type { Json } from '../base/util/units.ts';
+import type { PreparedFirstRelease } from '../core/rollout/reconciler/first-release.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import { checkPodTemplate, type TemplateCheckInput, withManifestLocationAdvice } from './validate-references.ts';
 
 const MAX_POD_NAME_LENGTH = 63;

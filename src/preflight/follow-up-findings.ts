@@ -1,12 +1,12 @@
 // When pre-flight rejects a release, adds the errors that the next run would hit, so that the user can fix them all at
 // once.
 
-import { downgradeAllowedErrors } from '../findings/allow.ts';
-import type { RuleId } from '../findings/catalog/index.ts';
-import type { Finding } from '../findings/finding.ts';
-import { toSentence } from '../findings/sentence.ts';
-import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../kube/objects/managed.ts';
+import { downgradeAllowedErrors } from '../base/findings/allow.ts';
+import type { RuleId } from '../base/findings/catalog/index.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import { toSentence } from '../base/findings/sentence.ts';
+import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../base/kube/objects/managed.ts';
 import {
   createListRef,
   DEPLOYMENT,
@@ -14,17 +14,17 @@ import {
   type KubeObject,
   type ObjectCache,
   SERVICE,
-} from '../kube/objects/objects.ts';
-import { parseServiceHost, type ServiceHost } from '../kube/objects/service-host.ts';
-import { explainTooFewPodsForFirstWeight, suggestReplicaWeights } from '../model/pod-share.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target, UnroutedTarget } from '../model/target.ts';
-import { getWorkloadKind } from '../model/workload-kind.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
-import type { Workload } from '../ports/workload.ts';
-import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { ALL_TRAFFIC } from '../util/units.ts';
+} from '../base/kube/objects/objects.ts';
+import { parseServiceHost, type ServiceHost } from '../base/kube/objects/service-host.ts';
+import { explainTooFewPodsForFirstWeight, suggestReplicaWeights } from '../base/model/pod-share.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target, UnroutedTarget } from '../base/model/target.ts';
+import { getWorkloadKind } from '../base/model/workload-kind.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { ClusterCheck, RuleContext } from '../base/ports/rule.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import { ALL_TRAFFIC } from '../base/util/units.ts';
+import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { withChosenRoutes } from './choose-route.ts';
 import type { RouteSelection } from './find-route.ts';
 import { runClusterChecks } from './run-rules.ts';

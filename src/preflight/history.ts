@@ -1,8 +1,8 @@
 // Reads the history of metric queries in chunks, within a time limit.
 
-import type { BoundQuery, BucketSeries, Sample, Series } from '../model/sample.ts';
-import type { MetricsProvider } from '../ports/metrics-provider.ts';
-import type { Ms } from '../util/units.ts';
+import type { BoundQuery, BucketSeries, Sample, Series } from '../base/model/sample.ts';
+import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
+import type { Ms } from '../base/util/units.ts';
 
 /** The time limit for reading history from a slow metrics provider. */
 const HISTORY_TIMEOUT_MS: Ms = 20_000;

@@ -1,9 +1,9 @@
 // Validates the Jobs in `checks`.
 
-import { withoutAllowedWarnings } from '../findings/allow.ts';
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { buildCheckJobCreateRequest } from '../kube/objects/check-job.ts';
+import { withoutAllowedWarnings } from '../base/findings/allow.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
+import { buildCheckJobCreateRequest } from '../base/kube/objects/check-job.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -11,14 +11,14 @@ import {
   POD,
   SERVICE,
   type WriteRequest,
-} from '../kube/objects/objects.ts';
-import type { JobCheck, PlannedWorkflow } from '../model/checks.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import { buildJobPlaceholderValues } from '../rollout/reconciler/jobs.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { asRecord, type UnknownRecord } from '../util/shape.ts';
+} from '../base/kube/objects/objects.ts';
+import type { JobCheck, PlannedWorkflow } from '../base/model/checks.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import { asRecord, type UnknownRecord } from '../base/util/shape.ts';
+import { buildJobPlaceholderValues } from '../core/rollout/reconciler/jobs.ts';
 import type { PreflightResult, ReadyPreflight } from './preflight.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 interface JobCheckInput {
   readonly spec: Pick<Spec, 'command' | 'jobs' | 'surroundings'>;

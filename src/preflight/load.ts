@@ -1,10 +1,9 @@
 // Plans the requests in the `load` input, and tries them on stable.
 
-import { describeLoadResponseError } from '../analysis/comparison/load.ts';
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { withRollbackRisk } from '../findings/rollback-risk.ts';
-import { isReadyConditionTrue } from '../kube/objects/conditions.ts';
-import type { ObjectCache, Permission } from '../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { withRollbackRisk } from '../base/findings/rollback-risk.ts';
+import { isReadyConditionTrue } from '../base/kube/objects/conditions.ts';
+import type { ObjectCache, Permission } from '../base/kube/objects/objects.ts';
 import {
   formatLoadRequest,
   isSafeHttpMethod,
@@ -14,14 +13,15 @@ import {
   type PlannedLoad,
   type PlannedRequest,
   type UnsentLoadRequest,
-} from '../model/load.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { LoadSender } from '../ports/load-sender.ts';
-import type { Workload } from '../ports/workload.ts';
-import { findLoadTarget } from '../rollout/reconciler/load.ts';
+} from '../base/model/load.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { LoadSender } from '../base/ports/load-sender.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import { describeLoadResponseError } from '../core/analysis/comparison/load.ts';
+import { findLoadTarget } from '../core/rollout/reconciler/load.ts';
 import { findDefaultHttpPort, withDefaultPort } from './smoke.ts';
 
 /**

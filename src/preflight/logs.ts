@@ -1,10 +1,10 @@
 // Checks that `preset: logs` will have something to compare.
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { createObjectRef, type ObjectCache, type Permission, POD } from '../kube/objects/objects.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Spec } from '../model/spec.ts';
-import { canCompareLogsAtWeight } from '../rollout/machine/logs.ts';
-import { isPodReadyAndStaying, listContainersForLogs } from '../rollout/reconciler/read-logs.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { createObjectRef, type ObjectCache, type Permission, POD } from '../base/kube/objects/objects.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { Spec } from '../base/model/spec.ts';
+import { canCompareLogsAtWeight } from '../core/rollout/machine/logs.ts';
+import { isPodReadyAndStaying, listContainersForLogs } from '../core/rollout/reconciler/read-logs.ts';
 import type { PreflightContext } from './context.ts';
 
 const WHERE = 'preset: logs';

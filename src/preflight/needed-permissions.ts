@@ -1,7 +1,7 @@
 // Collects every RBAC permission that a release needs, from its configuration and the objects that the credentials can
 // read.
 
-import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
 import {
   createListRef,
   getApiGroup,
@@ -10,22 +10,22 @@ import {
   type Permission,
   type ResourceKind,
   SCALED_OBJECT,
-} from '../kube/objects/objects.ts';
+} from '../base/kube/objects/objects.ts';
 import {
   formatRoleAndBindingYaml,
   formatServiceAccountYaml,
   groupPermissionsByNamespace,
   toConditionalPermission,
-} from '../kube/objects/rbac.ts';
-import { buildStateObjectName } from '../kube/objects/state-name.ts';
-import { getStateOwner } from '../model/group.ts';
-import type { CopiedKind, Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { ExternalController } from '../ports/external-controller.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Watchdog } from '../ports/watchdog.ts';
-import type { WorkloadRequest } from '../ports/workload.ts';
-import { EMPTY_CACHE, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+} from '../base/kube/objects/rbac.ts';
+import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+import { getStateOwner } from '../base/model/group.ts';
+import type { CopiedKind, Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { ExternalController } from '../base/ports/external-controller.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import type { Watchdog } from '../base/ports/watchdog.ts';
+import type { WorkloadRequest } from '../base/ports/workload.ts';
+import { EMPTY_CACHE, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import {
   chooseRouteForWorkload,
   findRouterNamedByRouteInput,

@@ -1,12 +1,12 @@
 // Warns about objects in a manifest that are not released.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { getManifestPodTemplate } from '../kube/objects/manifest.ts';
-import { createObjectRef } from '../kube/objects/objects.ts';
-import { listRequiredConfigReferences } from '../kube/objects/references.ts';
-import { listPathsDifferingFromManifest } from '../kube/objects/written-paths.ts';
-import type { Manifest, ManifestObject } from '../model/spec.ts';
-import type { Cluster } from '../ports/cluster.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { getManifestPodTemplate } from '../base/kube/objects/manifest.ts';
+import { createObjectRef } from '../base/kube/objects/objects.ts';
+import { listRequiredConfigReferences } from '../base/kube/objects/references.ts';
+import { listPathsDifferingFromManifest } from '../base/kube/objects/written-paths.ts';
+import type { Manifest, ManifestObject } from '../base/model/spec.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
 
 const MAX_COMPARED_OBJECTS = 50;
 const MAX_NAMED_OBJECTS = 10;

@@ -1,9 +1,9 @@
 // Discovers which route kinds the cluster serves.
 
-import { getApiGroup, type Permission, type ResourceKind } from '../kube/objects/objects.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { TrafficPathKind } from '../ports/rule.ts';
-import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../ports/traffic-router.ts';
+import { getApiGroup, type Permission, type ResourceKind } from '../base/kube/objects/objects.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { TrafficPathKind } from '../base/ports/rule.ts';
+import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../base/ports/traffic-router.ts';
 
 interface RouterKind {
   readonly router: TrafficRouter;

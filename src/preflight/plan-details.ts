@@ -1,5 +1,4 @@
-import { buildPlanForecast } from '../analysis/forecast/forecast.ts';
-import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -8,22 +7,23 @@ import {
   SERVICE,
   toCacheKey,
   type WriteRequest,
-} from '../kube/objects/objects.ts';
-import { formatRolesPerNamespace } from '../kube/objects/rbac.ts';
-import { buildStateObjectName } from '../kube/objects/state-name.ts';
-import type { Forecast } from '../model/forecast.ts';
-import { getStateOwner, mergeMemberMessages, prefixFindingWithDeployment } from '../model/group.ts';
-import type { PlanDetails } from '../model/outcome.ts';
-import type { Plan } from '../model/plan.ts';
-import { getWorkloadKind } from '../model/workload-kind.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { MetricsProvider } from '../ports/metrics-provider.ts';
-import type { Watchdog } from '../ports/watchdog.ts';
-import type { Workload } from '../ports/workload.ts';
-import { estimateMinRolloutDuration } from '../rollout/machine/make-plan.ts';
-import { listRouterCreatedRefs } from '../rollout/reconciler/router-objects.ts';
-import { bindMetricQueries } from '../rollout/reconciler/sampling.ts';
-import type { Ms } from '../util/units.ts';
+} from '../base/kube/objects/objects.ts';
+import { formatRolesPerNamespace } from '../base/kube/objects/rbac.ts';
+import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+import type { Forecast } from '../base/model/forecast.ts';
+import { getStateOwner, mergeMemberMessages, prefixFindingWithDeployment } from '../base/model/group.ts';
+import type { PlanDetails } from '../base/model/outcome.ts';
+import type { Plan } from '../base/model/plan.ts';
+import { getWorkloadKind } from '../base/model/workload-kind.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
+import type { Watchdog } from '../base/ports/watchdog.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import type { Ms } from '../base/util/units.ts';
+import { buildPlanForecast } from '../core/analysis/forecast/forecast.ts';
+import { estimateMinRolloutDuration } from '../core/rollout/machine/make-plan.ts';
+import { listRouterCreatedRefs } from '../core/rollout/reconciler/router-objects.ts';
+import { bindMetricQueries } from '../core/rollout/reconciler/sampling.ts';
 import { buildPlannedWrites, listWrittenFields } from './dry-run.ts';
 import { readMetricHistory } from './history.ts';
 import type { ReadyPreflight } from './preflight.ts';

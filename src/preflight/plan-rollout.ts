@@ -1,9 +1,9 @@
 // Gathers the cluster state and metrics that the rollout plan is built from.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
-import { recordFieldOwners } from '../kube/objects/field-owners.ts';
-import { parseLastReleaseAnnotation } from '../kube/objects/last-release.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
+import { recordFieldOwners } from '../base/kube/objects/field-owners.ts';
+import { parseLastReleaseAnnotation } from '../base/kube/objects/last-release.ts';
 import {
   createListRef,
   getCachedList,
@@ -13,17 +13,17 @@ import {
   type ObjectCache,
   type ObjectRef,
   toCacheKey,
-} from '../kube/objects/objects.ts';
-import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../kube/objects/owner.ts';
-import type { Plan, RunInfo } from '../model/plan.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Workload } from '../ports/workload.ts';
-import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
-import { listBorrowedObjects } from '../rollout/reconciler/give-back-fields.ts';
-import { listObjectsToPoll } from '../rollout/reconciler/observe.ts';
-import { asRecord } from '../util/shape.ts';
+} from '../base/kube/objects/objects.ts';
+import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../base/kube/objects/owner.ts';
+import type { Plan, RunInfo } from '../base/model/plan.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import { asRecord } from '../base/util/shape.ts';
+import { buildRolloutPlan } from '../core/rollout/machine/make-plan.ts';
+import { listBorrowedObjects } from '../core/rollout/reconciler/give-back-fields.ts';
+import { listObjectsToPoll } from '../core/rollout/reconciler/observe.ts';
 import { isRouteOrAutoscalerInHelmChart } from './chart.ts';
 import { findConfigChanges } from './config-changes.ts';
 import type { PreflightContext } from './context.ts';

@@ -1,13 +1,10 @@
-import { checkUnusedAllowEntries, downgradeAllowedErrors, withoutAllowedWarnings } from '../findings/allow.ts';
-import { type Finding, hasErrors } from '../findings/finding.ts';
-import type { ObjectCache, Permission } from '../kube/objects/objects.ts';
-import type { Plan } from '../model/plan.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { PreparedFirstRelease } from '../rollout/reconciler/first-release.ts';
-import { mergeCaches } from '../rollout/reconciler/observe.ts';
-import { checkClusterCredentialsExpiry, checkMetricsCredentialsExpiry } from '../rules/cluster/credentials-expiry.ts';
-import { checkSuspectImageNames } from '../rules/cluster/manifest-pods.ts';
-import { checkMetricsConfigured } from '../rules/metrics/no-metrics.ts';
+import { checkUnusedAllowEntries, downgradeAllowedErrors, withoutAllowedWarnings } from '../base/findings/allow.ts';
+import { type Finding, hasErrors } from '../base/findings/finding.ts';
+import type { ObjectCache, Permission } from '../base/kube/objects/objects.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import type { PreparedFirstRelease } from '../core/rollout/reconciler/first-release.ts';
+import { mergeCaches } from '../core/rollout/reconciler/observe.ts';
 import type { PreflightContext, PreflightInput } from './context.ts';
 import { listDeclaredPermissions } from './declared-permissions.ts';
 import { discoverObjectsInNamespace } from './discover-namespace.ts';
@@ -27,6 +24,9 @@ import {
   resolveWorkload,
 } from './resolve-target.ts';
 import { withCompleteRbacRoleInAdvice } from './role-advice.ts';
+import { checkClusterCredentialsExpiry, checkMetricsCredentialsExpiry } from './rules/cluster/credentials-expiry.ts';
+import { checkSuspectImageNames } from './rules/cluster/manifest-pods.ts';
+import { checkMetricsConfigured } from './rules/metrics/no-metrics.ts';
 import { runClusterChecks, withNeighbourCheck } from './run-rules.ts';
 import { runSmokeTestsOnStable } from './smoke.ts';
 import { withRouteAffinity } from './sticky.ts';
@@ -121,7 +121,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const routeFindings = checkRoutesCanBeSplit(spec, router, routeRead.value.target, cache);
   const target = withRouteAffinity(routeRead.value.target, router, routeFindings);
 
-  // 6. Test the metrics, make the plan, and run the cluster checks of `src/rules` against it.
+  // 6. Test the metrics, make the plan, and run the cluster checks of `src/preflight/rules` against it.
   const { plan, metrics, cacheWithSamplePod, findings: planFindings } = await planRollout(input, router, target, cache);
   const ruleContext = { spec, target, plan, fields: router.listWrittenFields(cache, target), paths: input.paths };
   const ruleCache = mergeCaches({ objects: new Map(), lists: selection.lists ?? new Map() }, cacheWithSamplePod);

@@ -1,10 +1,10 @@
-import type { RuleId } from '../findings/catalog/index.ts';
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { toSentence } from '../findings/sentence.ts';
-import type { LatencySpec, MetricSpec, PresetSpec } from '../model/metric-spec.ts';
-import type { MetricsGap } from '../ports/data-plane.ts';
-import type { Preset, PresetVariant } from '../ports/preset.ts';
-import { unwrapNativeHistogramCount } from '../promql/selectors.ts';
+import type { RuleId } from '../base/findings/catalog/index.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { toSentence } from '../base/findings/sentence.ts';
+import type { LatencySpec, MetricSpec, PresetSpec } from '../base/model/metric-spec.ts';
+import type { MetricsGap } from '../base/ports/data-plane.ts';
+import type { Preset, PresetVariant } from '../base/ports/preset.ts';
+import { unwrapNativeHistogramCount } from '../base/promql/selectors.ts';
 
 export interface ResolvedPresets {
   /**

@@ -1,13 +1,13 @@
 // Finds the limits of a router's metrics that affect this rollout, and reports those of the chosen preset.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
-import type { CountedSpec, PresetSpec } from '../model/metric-spec.ts';
-import { SIGNALS } from '../model/signals.ts';
-import type { Target } from '../model/target.ts';
-import type { DataPlane, MetricsGap } from '../ports/data-plane.ts';
-import type { Preset, PresetSelectors, PresetVariant } from '../ports/preset.ts';
-import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
+import type { CountedSpec, PresetSpec } from '../base/model/metric-spec.ts';
+import { SIGNALS } from '../base/model/signals.ts';
+import type { Target } from '../base/model/target.ts';
+import type { DataPlane, MetricsGap } from '../base/ports/data-plane.ts';
+import type { Preset, PresetSelectors, PresetVariant } from '../base/ports/preset.ts';
+import { HTTP_ERROR_PATTERN } from '../base/promql/statuses.ts';
 import { AUTO_PRESET, formatMetricLocation, type PresetResolution } from './preset-findings.ts';
 import { buildErrorRateMetric } from './preset-metrics.ts';
 

@@ -1,10 +1,10 @@
 // Builds the error rate and latency metrics for one of a preset's alternative sets of metric and label names.
 
-import type { CountedSpec, LatencySpec, PresetSpec } from '../model/metric-spec.ts';
-import type { Target } from '../model/target.ts';
-import type { Preset, PresetVariant } from '../ports/preset.ts';
-import { toNativeHistogramCount } from '../promql/selectors.ts';
-import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';
+import type { CountedSpec, LatencySpec, PresetSpec } from '../base/model/metric-spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { Preset, PresetVariant } from '../base/ports/preset.ts';
+import { toNativeHistogramCount } from '../base/promql/selectors.ts';
+import { HTTP_ERROR_PATTERN } from '../base/promql/statuses.ts';
 
 /**
  * The defaults for how a preset's series are interpreted: their status, pod and route labels, health probes and

@@ -1,6 +1,6 @@
 // Adapts presets to the labels under which a scrape configuration stores a pod's name and namespace.
 
-import type { Preset, PresetVariant } from '../ports/preset.ts';
+import type { Preset, PresetVariant } from '../base/ports/preset.ts';
 import { getSelectorMetricName } from './preset-findings.ts';
 
 /** The label matchers with which presets select a version's pods. */

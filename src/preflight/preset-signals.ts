@@ -1,7 +1,12 @@
 // Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
-import type { EvidenceSpec } from '../analysis/comparison/verdict.ts';
-import { listRequestSeries } from '../analysis/counting/new-series.ts';
+import type { PodProbe } from '../base/kube/objects/pod-probes.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../base/model/sample.ts';
+import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../base/model/signals.ts';
+import { isStatusCodeOrClass, isStatusLabel } from '../base/promql/statuses.ts';
+import type { Ms } from '../base/util/units.ts';
+import type { EvidenceSpec } from '../core/analysis/comparison/verdict.ts';
+import { listRequestSeries } from '../core/analysis/counting/new-series.ts';
 import {
   areRouteLabelsPaths,
   detectRouteLabels,
@@ -9,17 +14,12 @@ import {
   isProbeRoute,
   OTHER_ROUTES,
   readRouteFromLabels,
-} from '../analysis/counting/routes.ts';
-import { inferHiddenProbes } from '../analysis/service/hidden-probes.ts';
-import { listPodCountsPerScrapeInterval } from '../analysis/service/history.ts';
-import { sumRequestCounts } from '../analysis/service/overdispersion-estimate.ts';
-import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/service/user-history.ts';
-import type { PodProbe } from '../kube/objects/pod-probes.ts';
-import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
-import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../model/signals.ts';
-import { isStatusCodeOrClass, isStatusLabel } from '../promql/statuses.ts';
-import { DEFAULT_SCRAPE_INTERVAL_MS } from '../rollout/machine/make-plan.ts';
-import type { Ms } from '../util/units.ts';
+} from '../core/analysis/counting/routes.ts';
+import { inferHiddenProbes } from '../core/analysis/service/hidden-probes.ts';
+import { listPodCountsPerScrapeInterval } from '../core/analysis/service/history.ts';
+import { sumRequestCounts } from '../core/analysis/service/overdispersion-estimate.ts';
+import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../core/analysis/service/user-history.ts';
+import { DEFAULT_SCRAPE_INTERVAL_MS } from '../core/rollout/machine/make-plan.ts';
 
 /**
  * The maximum number of request routes (URL paths or handlers) that are tracked from the start, busiest first. The

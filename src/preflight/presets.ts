@@ -1,11 +1,11 @@
 // Resolves each `preset` to the metrics that have data for stable.
 
-import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
-import type { ConfiguredMetric, LatencySpec, MetricSpec, PresetSpec } from '../model/metric-spec.ts';
-import { findPlaceholders } from '../model/placeholders.ts';
-import type { Target } from '../model/target.ts';
-import type { Preset, PresetVariant } from '../ports/preset.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+import { createFinding, type Finding, hasErrors } from '../base/findings/finding.ts';
+import type { ConfiguredMetric, LatencySpec, MetricSpec, PresetSpec } from '../base/model/metric-spec.ts';
+import { findPlaceholders } from '../base/model/placeholders.ts';
+import type { Target } from '../base/model/target.ts';
+import type { Preset, PresetVariant } from '../base/ports/preset.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
 import { discoverAppCounters, type SeriesBrowser } from './app-counters.ts';
 import {
   AUTO_PRESET,

@@ -1,13 +1,13 @@
 // Validates `preview`, `match`, `mirror` and `sticky` against the router.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
-import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../model/cohort-text.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target, UnroutedTarget } from '../model/target.ts';
-import type { Cohort } from '../model/traffic.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { formatWeight } from '../util/format.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
+import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../base/model/cohort-text.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target, UnroutedTarget } from '../base/model/target.ts';
+import type { Cohort } from '../base/model/traffic.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import { formatWeight } from '../base/util/format.ts';
 import { withStickyCookie } from './sticky.ts';
 
 type PreviewTarget = UnroutedTarget;

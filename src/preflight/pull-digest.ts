@@ -1,11 +1,11 @@
 // Resolves an image's digest by having a kubelet pull it. The node uses stable's pull credentials, so the runner needs
 // no access to the registry.
 
-import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../kube/objects/fencing-tokens.ts';
-import { findRegistryDigest } from '../kube/objects/image-id.ts';
-import { describeWhyPodIsPending } from '../kube/objects/job-outcome.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../kube/objects/managed.ts';
+import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
+import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../base/kube/objects/fencing-tokens.ts';
+import { findRegistryDigest } from '../base/kube/objects/image-id.ts';
+import { describeWhyPodIsPending } from '../base/kube/objects/job-outcome.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../base/kube/objects/managed.ts';
 import {
   CONFIG_MAP,
   createListRef,
@@ -13,21 +13,21 @@ import {
   type KubeObject,
   type ObjectRef,
   POD,
-} from '../kube/objects/objects.ts';
-import { findContainerThatCannotStart } from '../kube/objects/pod-start.ts';
-import { hasPodFinished, listContainerStatuses } from '../kube/objects/pods.ts';
-import type { Clock } from '../ports/clock.ts';
-import type { CallResult, Cluster } from '../ports/cluster.ts';
-import { formatDuration } from '../util/format.ts';
-import { asRecord, type UnknownRecord } from '../util/shape.ts';
-import { type Ms, ok, problem, type Result } from '../util/units.ts';
+} from '../base/kube/objects/objects.ts';
+import { findContainerThatCannotStart } from '../base/kube/objects/pod-start.ts';
+import { hasPodFinished, listContainerStatuses } from '../base/kube/objects/pods.ts';
+import type { Clock } from '../base/ports/clock.ts';
+import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import { formatDuration } from '../base/util/format.ts';
+import { asRecord, type UnknownRecord } from '../base/util/shape.ts';
+import { type Ms, ok, problem, type Result } from '../base/util/units.ts';
 import {
   asRecordArray,
   type ContainerEntry,
   type Deployment,
   toJson,
   toSanitizedLine,
-} from '../workloads/deployment/read/shape.ts';
+} from '../core/workloads/deployment/read/shape.ts';
 
 export interface DigestPullContext {
   readonly cluster: Cluster;

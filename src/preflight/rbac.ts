@@ -1,25 +1,25 @@
-import { createFinding, type Finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
   getApiGroup,
   type Permission,
   type ResourceKind,
-} from '../kube/objects/objects.ts';
+} from '../base/kube/objects/objects.ts';
 import {
   formatRoleAndBindingYaml,
   groupPermissionsByNamespace,
   splitPermissionsIntoTiers,
   toConditionalPermission,
-} from '../kube/objects/rbac.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { AccessReviewRequest, Cluster } from '../ports/cluster.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { findClosestName } from '../util/name-suggestions.ts';
-import { asRecord, asString } from '../util/shape.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+} from '../base/kube/objects/rbac.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { AccessReviewRequest, Cluster } from '../base/ports/cluster.ts';
+import { findClosestName } from '../base/util/name-suggestions.ts';
+import { asRecord, asString } from '../base/util/shape.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
 import type { RouteSelection } from './find-route.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import {
   listAutoscalerAndPolicyCopyPermissions,
   listAutoscalerPermissions,

@@ -1,13 +1,13 @@
 // Resolves the rollout's target: the workload, its Service, the route, and the objects that the canary gets copies of.
 
-import { downgradeAllowedErrors } from '../findings/allow.ts';
-import { type Finding, hasErrors } from '../findings/finding.ts';
-import { formatObjectRef, type ObjectCache, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+import { downgradeAllowedErrors } from '../base/findings/allow.ts';
+import { type Finding, hasErrors } from '../base/findings/finding.ts';
+import { formatObjectRef, type ObjectCache, type ObjectRef, type Permission } from '../base/kube/objects/objects.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
+import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { chooseRouteForWorkload, withChosenRoutes } from './choose-route.ts';
 import type { PreflightContext, PreflightInput } from './context.ts';
 import type { RouteSelection } from './find-route.ts';

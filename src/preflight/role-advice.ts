@@ -1,10 +1,10 @@
 // Makes an RBAC rejection print one set of Roles with every permission that the release needs, so that the user applies
 // RBAC only once.
 
-import type { RuleId } from '../findings/catalog/index.ts';
-import type { Finding } from '../findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../kube/objects/copied-kinds.ts';
-import type { Permission } from '../kube/objects/objects.ts';
+import type { RuleId } from '../base/findings/catalog/index.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import { COPIED_RESOURCE_KINDS } from '../base/kube/objects/copied-kinds.ts';
+import type { Permission } from '../base/kube/objects/objects.ts';
 import {
   discoverNeededPermissions,
   type NeededPermissions,

@@ -1,6 +1,6 @@
 // Lists the routes of every served kind, and asks each router which of them point to the Service.
 
-import type { Finding } from '../findings/finding.ts';
+import type { Finding } from '../base/findings/finding.ts';
 import {
   createListRef,
   createObjectRef,
@@ -11,12 +11,12 @@ import {
   type ObjectRef,
   type ResourceKind,
   toCacheKey,
-} from '../kube/objects/objects.ts';
-import { specMentionsService } from '../kube/objects/service-host.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { StableService, SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+} from '../base/kube/objects/objects.ts';
+import { specMentionsService } from '../base/kube/objects/service-host.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { StableService, SupportedRouteKind, TrafficRouter } from '../base/ports/traffic-router.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 export interface RouteCandidate {
   readonly router: TrafficRouter;

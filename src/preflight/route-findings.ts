@@ -1,12 +1,12 @@
 // Explains why route discovery found no route, or more than one.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { toSentence } from '../findings/sentence.ts';
-import { canRouteAcrossNamespaces } from '../kube/objects/cross-namespace.ts';
-import { createListRef, toCacheKey } from '../kube/objects/objects.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { StableService, TrafficRouter } from '../ports/traffic-router.ts';
-import type { RouteSupport } from '../rollout/reconciler/context.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { toSentence } from '../base/findings/sentence.ts';
+import { canRouteAcrossNamespaces } from '../base/kube/objects/cross-namespace.ts';
+import { createListRef, toCacheKey } from '../base/kube/objects/objects.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
+import type { RouteSupport } from '../core/rollout/reconciler/context.ts';
 import { findRoutesWithSeveralRouters, type RouteCandidate, type RouteCandidates } from './route-candidates.ts';
 import {
   describeUnsupportedApiVersions,

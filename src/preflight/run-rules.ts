@@ -1,15 +1,15 @@
-import { createFinding, type Finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
 import {
   type KubeObject,
   type ListRef,
   type ObjectCache,
   type Permission,
   toCacheKey,
-} from '../kube/objects/objects.ts';
-import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { mergeCaches } from '../rollout/reconciler/observe.ts';
+} from '../base/kube/objects/objects.ts';
+import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import type { ClusterCheck, RuleContext } from '../base/ports/rule.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import { mergeCaches } from '../core/rollout/reconciler/observe.ts';
 
 type ListResponse = CallResult<readonly KubeObject[]>;
 

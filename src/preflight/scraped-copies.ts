@@ -1,10 +1,10 @@
 // Copies stable's metrics Services and Prometheus monitors for the canary, so that it is scraped too. Nothing is copied
 // unless the cluster accepts the copies.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
-import { createRolloutFencingTokens } from '../kube/objects/fencing-tokens.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../base/kube/objects/copied-kinds.ts';
+import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
 import {
   createListRef,
   formatObjectRef,
@@ -13,15 +13,15 @@ import {
   type ObjectCache,
   RESOURCE_QUOTA,
   SERVICE,
-} from '../kube/objects/objects.ts';
-import { parseResourceQuantity } from '../kube/objects/quantity.ts';
-import type { Spec } from '../model/spec.ts';
-import type { CopiedResource, Target } from '../model/target.ts';
-import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+} from '../base/kube/objects/objects.ts';
+import { parseResourceQuantity } from '../base/kube/objects/quantity.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { CopiedResource, Target } from '../base/model/target.ts';
+import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
+import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { DRY_RUN_TOKEN } from './dry-run.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 interface CopiesInput {
   readonly spec: Pick<Spec, 'metrics'>;

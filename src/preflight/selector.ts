@@ -1,6 +1,6 @@
 // Pre-flight checks for `route: selector`: the fallback from route discovery, and the Service selector of each version.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
 import {
   createListRef,
   DEPLOYMENT,
@@ -8,16 +8,16 @@ import {
   getCachedObject,
   type ObjectCache,
   POD,
-} from '../kube/objects/objects.ts';
-import { getServiceSelector, type Labels, matchesLabelSelector } from '../kube/objects/selecting.ts';
-import type { ConfiguredMetric } from '../model/metric-spec.ts';
-import { findPlaceholders } from '../model/placeholders.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import { ALL_TRAFFIC } from '../util/units.ts';
-import { getPodLabelsByVersion } from '../workloads/deployment/canary/coverage.ts';
-import { findVersionDeployment, getServiceRef } from '../workloads/deployment/canary/version-objects.ts';
-import { parseDeployment } from '../workloads/deployment/read/shape.ts';
+} from '../base/kube/objects/objects.ts';
+import { getServiceSelector, type Labels, matchesLabelSelector } from '../base/kube/objects/selecting.ts';
+import type { ConfiguredMetric } from '../base/model/metric-spec.ts';
+import { findPlaceholders } from '../base/model/placeholders.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import { ALL_TRAFFIC } from '../base/util/units.ts';
+import { getPodLabelsByVersion } from '../core/workloads/deployment/canary/coverage.ts';
+import { findVersionDeployment, getServiceRef } from '../core/workloads/deployment/canary/version-objects.ts';
+import { parseDeployment } from '../core/workloads/deployment/read/shape.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 
 /**

@@ -1,9 +1,9 @@
 // Plans the HTTP checks in `checks`, and tries them on stable.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { withRollbackRisk } from '../findings/rollback-risk.ts';
-import { asBuiltInKind, type PodTemplate, type ServicePort } from '../kube/objects/built-in.ts';
-import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { withRollbackRisk } from '../base/findings/rollback-risk.ts';
+import { asBuiltInKind, type PodTemplate, type ServicePort } from '../base/kube/objects/built-in.ts';
+import { CHECK_JOB_PERMISSION } from '../base/kube/objects/check-job.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -11,15 +11,15 @@ import {
   type ObjectCache,
   type Permission,
   SERVICE,
-} from '../kube/objects/objects.ts';
-import type { SmokeCheck } from '../model/checks.ts';
-import type { Plan, PlannedCheck } from '../model/plan.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { Clock } from '../ports/clock.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { Workload } from '../ports/workload.ts';
-import { runSmokeTests } from '../rollout/reconciler/smoke.ts';
+} from '../base/kube/objects/objects.ts';
+import type { SmokeCheck } from '../base/model/checks.ts';
+import type { Plan, PlannedCheck } from '../base/model/plan.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { Clock } from '../base/ports/clock.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { Workload } from '../base/ports/workload.ts';
+import { runSmokeTests } from '../core/rollout/reconciler/smoke.ts';
 
 const POD_PROXY_PERMISSION: Permission = {
   group: '',

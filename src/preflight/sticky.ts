@@ -1,10 +1,10 @@
 // Determines how clients are kept on one version: by the cookie of `sticky`, or by the route's own affinity.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import type { Spec } from '../model/spec.ts';
-import { buildStickyCookie } from '../model/sticky.ts';
-import type { Target, UnroutedTarget } from '../model/target.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { Spec } from '../base/model/spec.ts';
+import { buildStickyCookie } from '../base/model/sticky.ts';
+import type { Target, UnroutedTarget } from '../base/model/target.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 
 const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {
   const supportingRouters = routers

@@ -1,9 +1,9 @@
 // Tests the queries and thresholds that config validation found suspicious against stable's data.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
-import type { MeasuredSpec, MetricSpec, StableCheck } from '../model/metric-spec.ts';
-import type { Sample } from '../model/sample.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { METRIC_ALLOWANCES } from '../base/findings/metric-allowances.ts';
+import type { MeasuredSpec, MetricSpec, StableCheck } from '../base/model/metric-spec.ts';
+import type { Sample } from '../base/model/sample.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 
 /** Returns the current result of a metric's query for stable. */

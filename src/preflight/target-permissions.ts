@@ -1,11 +1,11 @@
 // Lists the RBAC permissions that depend on the route, the autoscaler and the canary's copies of policies.
 
-import { findCopyableKind, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
-import { getApiGroup, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
-import { mergePermissions } from '../kube/objects/rbac.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
+import { findCopyableKind, listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
+import { getApiGroup, type ObjectRef, type Permission } from '../base/kube/objects/objects.ts';
+import { mergePermissions } from '../base/kube/objects/rbac.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 
 /**
  * A router permission with only the `list` verb is needed just for route discovery. See `TrafficRouter.permissions`.

@@ -1,9 +1,9 @@
-import { withoutAllowedWarnings } from '../findings/allow.ts';
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { hasMovingTag } from '../kube/objects/image-name.ts';
-import { listRequestedImages } from '../kube/objects/manifest.ts';
-import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
-import type { Spec } from '../model/spec.ts';
+import { withoutAllowedWarnings } from '../base/findings/allow.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { hasMovingTag } from '../base/kube/objects/image-name.ts';
+import { listRequestedImages } from '../base/kube/objects/manifest.ts';
+import type { ReleaseSubject, RunOutcome } from '../base/model/outcome.ts';
+import type { Spec } from '../base/model/spec.ts';
 
 /**
  * Warns about a mutable tag. Kubernetes compares images by name, so a new build pushed under the same tag triggers no

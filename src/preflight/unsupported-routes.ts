@@ -1,7 +1,7 @@
 // Detects route kinds, API versions and meshes that no router supports.
 
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { toSentence } from '../findings/sentence.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { toSentence } from '../base/findings/sentence.ts';
 import {
   createListRef,
   formatObjectRef,
@@ -9,13 +9,13 @@ import {
   type KubeObject,
   type ObjectRef,
   type ResourceKind,
-} from '../kube/objects/objects.ts';
-import { specMentionsService } from '../kube/objects/service-host.ts';
-import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { StableService, TrafficRouter } from '../ports/traffic-router.ts';
-import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+} from '../base/kube/objects/objects.ts';
+import { specMentionsService } from '../base/kube/objects/service-host.ts';
+import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
+import type { UnsupportedRouter } from '../base/ports/unsupported-router.ts';
 import { formatGroupResource } from './path-kinds.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 export const MAX_ROUTES_IN_MESSAGE = 3;
 

@@ -1,7 +1,7 @@
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { createListRef, createObjectRef, NAMESPACE, type ObjectCache } from '../kube/objects/objects.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import { formatNameSuggestion } from '../util/name-suggestions.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { createListRef, createObjectRef, NAMESPACE, type ObjectCache } from '../base/kube/objects/objects.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import { formatNameSuggestion } from '../base/util/name-suggestions.ts';
 
 /**
  * Returns a finding if the namespace is missing, with a suggestion based on the existing namespaces if they can be

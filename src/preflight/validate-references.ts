@@ -1,6 +1,6 @@
 import { distance } from 'fastest-levenshtein';
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
 import {
   CONFIG_MAP,
   createListRef,
@@ -8,14 +8,14 @@ import {
   type KubeObject,
   type Permission,
   SECRET,
-} from '../kube/objects/objects.ts';
-import { type ConfigReference, listRequiredConfigReferences } from '../kube/objects/references.ts';
-import type { Manifest, ManifestObject, Spec } from '../model/spec.ts';
-import type { CallResult, Cluster } from '../ports/cluster.ts';
-import { checkPodStartProblems } from '../rules/cluster/manifest-pods.ts';
-import { asArray, asRecord } from '../util/shape.ts';
-import type { Json } from '../util/units.ts';
+} from '../base/kube/objects/objects.ts';
+import { type ConfigReference, listRequiredConfigReferences } from '../base/kube/objects/references.ts';
+import type { Manifest, ManifestObject, Spec } from '../base/model/spec.ts';
+import type { CallResult, Cluster } from '../base/ports/cluster.ts';
+import { asArray, asRecord } from '../base/util/shape.ts';
+import type { Json } from '../base/util/units.ts';
 import { checkUnreleasedManifestObjects } from './other-resources.ts';
+import { checkPodStartProblems } from './rules/cluster/manifest-pods.ts';
 
 export interface TemplateSource {
   readonly namespace: string;

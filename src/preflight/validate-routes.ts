@@ -1,18 +1,18 @@
 // Reads the chosen routes, and checks that the router can split their traffic.
 
-import type { Finding } from '../findings/finding.ts';
-import { getCachedObject, type ObjectCache, type ObjectRef } from '../kube/objects/objects.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
-import { checkRouterObjectNamesFree, listRouterCreatedRefs } from '../rollout/reconciler/router-objects.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { ok, problem, type Result } from '../util/units.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import { getCachedObject, type ObjectCache, type ObjectRef } from '../base/kube/objects/objects.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { TrafficRouter } from '../base/ports/traffic-router.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
+import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
+import { checkRouterObjectNamesFree, listRouterCreatedRefs } from '../core/rollout/reconciler/router-objects.ts';
 import { checkMissingRoutes } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import type { RouteSelection } from './find-route.ts';
 import { withPreviewAddress } from './preview.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import { checkSelectorSwitchInputs, withServiceSelectors } from './selector.ts';
 
 /**

@@ -1,17 +1,17 @@
 // Determines the finest weight that the route's controller supports, and reports weights that must be rounded.
 
-import { isListedInAllowInput } from '../findings/allow.ts';
-import { createFinding, type Finding } from '../findings/finding.ts';
-import { type KubeObject, type ObjectCache, type ObjectRef, toCacheKey } from '../kube/objects/objects.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Target } from '../model/target.ts';
-import type { RouterCapabilities } from '../model/traffic.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { GranularityLimit, TrafficRouter } from '../ports/traffic-router.ts';
-import { roundToRouterWeight } from '../rollout/machine/make-plan.ts';
-import { mergeCaches } from '../rollout/reconciler/observe.ts';
-import { formatWeight } from '../util/format.ts';
-import type { BasisPoints } from '../util/units.ts';
+import { isListedInAllowInput } from '../base/findings/allow.ts';
+import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, toCacheKey } from '../base/kube/objects/objects.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Target } from '../base/model/target.ts';
+import type { RouterCapabilities } from '../base/model/traffic.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { GranularityLimit, TrafficRouter } from '../base/ports/traffic-router.ts';
+import { formatWeight } from '../base/util/format.ts';
+import type { BasisPoints } from '../base/util/units.ts';
+import { roundToRouterWeight } from '../core/rollout/machine/make-plan.ts';
+import { mergeCaches } from '../core/rollout/reconciler/observe.ts';
 
 /**
  * Reads the objects that reveal which weights the router's controller supports. Unreadable objects are omitted, because

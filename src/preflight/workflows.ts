@@ -1,11 +1,16 @@
 // Validates the GitHub workflows that the `checks` input names.
 
-import { withoutAllowedWarnings } from '../findings/allow.ts';
-import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
-import { type PlannedWorkflow, WORKFLOW_INPUT_NAMES, type WorkflowCheck, type WorkflowFile } from '../model/checks.ts';
-import type { Spec } from '../model/spec.ts';
-import type { WorkflowLookupResult, Workflows } from '../ports/workflows.ts';
-import { findClosestName, formatNameList } from '../util/name-suggestions.ts';
+import { withoutAllowedWarnings } from '../base/findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../base/findings/finding.ts';
+import {
+  type PlannedWorkflow,
+  WORKFLOW_INPUT_NAMES,
+  type WorkflowCheck,
+  type WorkflowFile,
+} from '../base/model/checks.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { WorkflowLookupResult, Workflows } from '../base/ports/workflows.ts';
+import { findClosestName, formatNameList } from '../base/util/name-suggestions.ts';
 import type { PreflightResult } from './preflight.ts';
 
 interface WorkflowCheckInput {

@@ -1,13 +1,13 @@
-import { type Finding, hasErrors } from '../findings/finding.ts';
-import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { formatObjectRef, type ObjectCache, type WriteRequest } from '../kube/objects/objects.ts';
-import { findPlaceholders } from '../model/placeholders.ts';
-import type { RunInfo } from '../model/plan.ts';
-import type { Spec } from '../model/spec.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { RequestedVersion, Workload, WorkloadRequest } from '../ports/workload.ts';
-import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import type { Json } from '../util/units.ts';
+import { type Finding, hasErrors } from '../base/findings/finding.ts';
+import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
+import { formatObjectRef, type ObjectCache, type WriteRequest } from '../base/kube/objects/objects.ts';
+import { findPlaceholders } from '../base/model/placeholders.ts';
+import type { RunInfo } from '../base/model/plan.ts';
+import type { Spec } from '../base/model/spec.ts';
+import type { Cluster } from '../base/ports/cluster.ts';
+import type { RequestedVersion, Workload, WorkloadRequest } from '../base/ports/workload.ts';
+import type { Json } from '../base/util/units.ts';
+import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 interface WorkloadRequestInput {
   readonly spec: Spec;

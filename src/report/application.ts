@@ -1,5 +1,5 @@
 // Reports on the resources that a release with the `helm` or `apply` input changes in addition to the Deployment.
-import { describeApplicationChanges, type PlannedApplication } from '../model/application.ts';
+import { describeApplicationChanges, type PlannedApplication } from '../base/model/application.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
 

@@ -1,6 +1,6 @@
-import type { RecordedCommand } from '../model/command.ts';
-import type { Rollout } from '../model/rollout.ts';
-import type { Ms } from '../util/units.ts';
+import type { RecordedCommand } from '../base/model/command.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import type { Ms } from '../base/util/units.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';

@@ -1,4 +1,4 @@
-import type { Rollout } from '../model/rollout.ts';
+import type { Rollout } from '../base/model/rollout.ts';
 import { COMMENT_SIZE_LIMIT } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {

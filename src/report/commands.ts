@@ -1,12 +1,12 @@
 // Builds the `kubectl` commands that reports show, and the hints on how to pause, promote or abort a rollout.
-import { COMMAND_ANNOTATION } from '../kube/objects/command-annotation.ts';
-import { buildStateObjectName } from '../kube/objects/state-name.ts';
-import type { CommandName } from '../model/command.ts';
-import { getStateOwner } from '../model/group.ts';
-import type { Rollout } from '../model/rollout.ts';
-import type { Target } from '../model/target.ts';
-import { findCommandRejection } from '../rollout/machine/commands.ts';
-import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
+import { COMMAND_ANNOTATION } from '../base/kube/objects/command-annotation.ts';
+import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+import type { CommandName } from '../base/model/command.ts';
+import { getStateOwner } from '../base/model/group.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import type { Target } from '../base/model/target.ts';
+import { findCommandRejection } from '../core/rollout/machine/commands.ts';
+import { reopenSavedRollout } from '../core/rollout/machine/reopen.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 

@@ -1,14 +1,14 @@
 // Assembles the pull request comment and the job summary.
 
-import { getNextStepForReason } from '../findings/advice-by-reason.ts';
-import { getLeadMember } from '../model/group.ts';
-import type { JournalEntry } from '../model/journal.ts';
-import type { PodNote } from '../model/outcome.ts';
-import type { PodDiagnostics } from '../model/pod-diagnostics.ts';
-import type { ReasonCode } from '../model/reason.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { hasHaltedAfterCleanup } from '../rollout/machine/phases/verify-stable.ts';
-import type { Ms } from '../util/units.ts';
+import { getNextStepForReason } from '../base/findings/advice-by-reason.ts';
+import { getLeadMember } from '../base/model/group.ts';
+import type { JournalEntry } from '../base/model/journal.ts';
+import type { PodNote } from '../base/model/outcome.ts';
+import type { PodDiagnostics } from '../base/model/pod-diagnostics.ts';
+import type { ReasonCode } from '../base/model/reason.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import type { Ms } from '../base/util/units.ts';
+import { hasHaltedAfterCleanup } from '../core/rollout/machine/phases/verify-stable.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { buildChartSection } from './chart/section.ts';

@@ -1,7 +1,7 @@
 // Names the settings that a release changes.
 
-import type { ConfigChanges } from '../model/config-changes.ts';
-import type { Plan } from '../model/plan.ts';
+import type { ConfigChanges } from '../base/model/config-changes.ts';
+import type { Plan } from '../base/model/plan.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';

@@ -1,4 +1,4 @@
-import type { JournalEntry } from '../model/journal.ts';
+import type { JournalEntry } from '../base/model/journal.ts';
 import { revealInvisibleCharacters, truncateWithEllipsis } from './escape.ts';
 import { formatClockTime } from './numbers.ts';
 

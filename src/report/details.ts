@@ -1,17 +1,17 @@
 // Builds a report's collapsible sections and its warnings.
 
 import { markdownTable } from 'markdown-table';
-import { type EvidenceSpec, getMetricCalibration } from '../analysis/comparison/verdict.ts';
-import { withRuleId } from '../findings/finding.ts';
-import { formatObjectRef } from '../kube/objects/objects.ts';
-import { listPreviewObjectRefs } from '../kube/objects/preview-objects.ts';
-import type { JournalEntry } from '../model/journal.ts';
-import type { MetricSpec } from '../model/metric-spec.ts';
-import type { PodNote } from '../model/outcome.ts';
-import type { PlannedAnalysis } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { getWorkloadKind } from '../model/workload-kind.ts';
-import { formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
+import { withRuleId } from '../base/findings/finding.ts';
+import { formatObjectRef } from '../base/kube/objects/objects.ts';
+import { listPreviewObjectRefs } from '../base/kube/objects/preview-objects.ts';
+import type { JournalEntry } from '../base/model/journal.ts';
+import type { MetricSpec } from '../base/model/metric-spec.ts';
+import type { PodNote } from '../base/model/outcome.ts';
+import type { PlannedAnalysis } from '../base/model/plan.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { getWorkloadKind } from '../base/model/workload-kind.ts';
+import { formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
+import { type EvidenceSpec, getMetricCalibration } from '../core/analysis/comparison/verdict.ts';
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';

@@ -1,6 +1,6 @@
 // Turns references to the manual, which messages write as `docs/PAGE.md`, into links in Markdown reports. Each link
 // points to that page in the version of the action that is running.
-import type { EnvironmentVariables } from '../ports/host.ts';
+import type { EnvironmentVariables } from '../base/ports/host.ts';
 import { toSafeLinkUrl } from './escape.ts';
 
 /**

@@ -2,7 +2,7 @@
  * Makes untrusted text safe to display, such as names, images, metric values, pod logs and messages from other systems.
  * All text in a report passes through this module, so that callers cannot forget to escape it.
  */
-import { truncateWithEllipsis } from '../util/shorten.ts';
+import { truncateWithEllipsis } from '../base/util/shorten.ts';
 
 export { truncateWithEllipsis };
 

@@ -1,5 +1,4 @@
 import { markdownTable } from 'markdown-table';
-import { hasTooManyFalsePositives } from '../analysis/forecast/backtest.ts';
 import type {
   Backtest,
   BacktestRemedy,
@@ -9,10 +8,11 @@ import type {
   MetricForecast,
   MetricPowerAnalysis,
   TotalFailureCost,
-} from '../model/forecast.ts';
-import type { Plan } from '../model/plan.ts';
-import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
-import type { Ms } from '../util/units.ts';
+} from '../base/model/forecast.ts';
+import type { Plan } from '../base/model/plan.ts';
+import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
+import type { Ms } from '../base/util/units.ts';
+import { hasTooManyFalsePositives } from '../core/analysis/forecast/backtest.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';

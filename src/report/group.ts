@@ -1,11 +1,11 @@
 // The parts of a report that only a release of several Deployments has.
 
-import { findMemberByName, listNamedDeployments } from '../model/group.ts';
-import type { PlanDetails } from '../model/outcome.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { formatRate, formatWeight } from '../util/format.ts';
-import type { Ms } from '../util/units.ts';
+import { findMemberByName, listNamedDeployments } from '../base/model/group.ts';
+import type { PlanDetails } from '../base/model/outcome.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { formatRate, formatWeight } from '../base/util/format.ts';
+import type { Ms } from '../base/util/units.ts';
 import { buildChartSection } from './chart/section.ts';
 import type { ReportSection } from './document.ts';
 import { buildReportSection } from './document.ts';

@@ -1,16 +1,16 @@
-import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
-import { buildStateObjectName } from '../kube/objects/state-name.ts';
-import type { CommandName } from '../model/command.ts';
-import { getStateOwner } from '../model/group.ts';
-import type { ContainerImage } from '../model/plan.ts';
-import type { Rollout, VersionStatus } from '../model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
-import type { ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../model/target.ts';
-import { isStableDeployedByUser } from '../rollout/machine/phases/in-place.ts';
-import { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from '../rollout/machine/phases/verify-stable.ts';
-import { isStableUnableToTakeTraffic } from '../rollout/machine/transitions.ts';
-import { formatTime, formatWeight } from '../util/format.ts';
-import { ALL_TRAFFIC, type Json } from '../util/units.ts';
+import { getApiGroup, type ObjectRef } from '../base/kube/objects/objects.ts';
+import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+import type { CommandName } from '../base/model/command.ts';
+import { getStateOwner } from '../base/model/group.ts';
+import type { ContainerImage } from '../base/model/plan.ts';
+import type { Rollout, VersionStatus } from '../base/model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
+import type { ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../base/model/target.ts';
+import { formatTime, formatWeight } from '../base/util/format.ts';
+import { ALL_TRAFFIC, type Json } from '../base/util/units.ts';
+import { isStableDeployedByUser } from '../core/rollout/machine/phases/in-place.ts';
+import { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from '../core/rollout/machine/phases/verify-stable.ts';
+import { isStableUnableToTakeTraffic } from '../core/rollout/machine/transitions.ts';
 import { INCOMPLETE_RELEASE_ADVICE } from './application.ts';
 import {
   buildKubectlAnnotateCommand,

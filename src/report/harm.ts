@@ -1,14 +1,19 @@
 // Counts the user requests that failed on the canary.
 
-import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
-import { hasUncountedCanaryGap } from '../analysis/counting/gap.ts';
-import { findDelayedErrorCountProvider } from '../analysis/counting/planned-buckets.ts';
-import { REQUESTS_KEY, type RouteCounts, sumCountsOverHttpRoutes, sumMatchingRouteCounts } from '../model/readings.ts';
-import type { MetricState, Rollout } from '../model/rollout.ts';
-import { hasStickySessions } from '../model/sticky.ts';
-import { isClientAbortStatus, isClientError } from '../promql/statuses.ts';
-import { formatCount } from '../util/format.ts';
-import type { Ms } from '../util/units.ts';
+import {
+  REQUESTS_KEY,
+  type RouteCounts,
+  sumCountsOverHttpRoutes,
+  sumMatchingRouteCounts,
+} from '../base/model/readings.ts';
+import type { MetricState, Rollout } from '../base/model/rollout.ts';
+import { hasStickySessions } from '../base/model/sticky.ts';
+import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
+import { formatCount } from '../base/util/format.ts';
+import type { Ms } from '../base/util/units.ts';
+import { countServedAndExpectedRequests } from '../core/analysis/comparison/unanswered.ts';
+import { hasUncountedCanaryGap } from '../core/analysis/counting/gap.ts';
+import { findDelayedErrorCountProvider } from '../core/analysis/counting/planned-buckets.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
 
 /** A total is shown as exact if no more than this share of it is in doubt. */

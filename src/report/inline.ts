@@ -1,5 +1,5 @@
-import { isLongMessage, shortenMessage } from '../util/shorten.ts';
-import type { Ms } from '../util/units.ts';
+import { isLongMessage, shortenMessage } from '../base/util/shorten.ts';
+import type { Ms } from '../base/util/units.ts';
 import { escapeMarkdownText, toMarkdownInlineCode, toSafeLinkUrl, toSafeSingleLine } from './escape.ts';
 import { formatUtcTimeToMinute } from './numbers.ts';
 

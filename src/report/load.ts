@@ -1,13 +1,18 @@
 // Describes the requests that the `load` input generates, for the plan, the report and the `result` output.
-import { sumLoadCounts } from '../analysis/comparison/load.ts';
-import { formatFailureRates } from '../analysis/comparison/verdict-text.ts';
-import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../model/load.ts';
-import type { RequestCounts } from '../model/metric.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { getLoadStageDurationMs, hasLoadStage, shouldStopLoadBeforeUsers } from '../rollout/machine/phases/load.ts';
-import { formatDuration } from '../util/format.ts';
-import type { VersionRole } from '../util/units.ts';
+
+import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../base/model/load.ts';
+import type { RequestCounts } from '../base/model/metric.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { formatDuration } from '../base/util/format.ts';
+import type { VersionRole } from '../base/util/units.ts';
+import { sumLoadCounts } from '../core/analysis/comparison/load.ts';
+import { formatFailureRates } from '../core/analysis/comparison/verdict-text.ts';
+import {
+  getLoadStageDurationMs,
+  hasLoadStage,
+  shouldStopLoadBeforeUsers,
+} from '../core/rollout/machine/phases/load.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInlineText } from './inline.ts';
 
 export const describePlannedLoad = (plan: Plan): InlineText | null => {

@@ -1,8 +1,9 @@
 // The report's lines on `preset: logs`.
-import { formatLogErrorRates } from '../analysis/logs/compare-logs.ts';
-import { LOGS_METRIC_NAME, LOGS_PRESET } from '../model/logs.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
+
+import { LOGS_METRIC_NAME, LOGS_PRESET } from '../base/model/logs.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { formatLogErrorRates } from '../core/analysis/logs/compare-logs.ts';
 import { boldText, type InlineText, inlineCode, inlineText, messageToInlineText } from './inline.ts';
 
 export const describePlannedLogsCheck = ({ judgement: { logs } }: Plan): InlineText | null => {

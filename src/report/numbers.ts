@@ -1,5 +1,5 @@
-import { formatDuration, formatNumber } from '../util/format.ts';
-import type { Ms } from '../util/units.ts';
+import { formatDuration, formatNumber } from '../base/util/format.ts';
+import type { Ms } from '../base/util/units.ts';
 import { truncateWithEllipsis } from './escape.ts';
 
 /** Formats a duration below ten seconds with one decimal, such as `0.6s`. Longer durations use the usual format. */

@@ -1,7 +1,7 @@
 // Report text for an outage in which stable has no ready pod. Some routers need one to reach either stable or the
 // canary.
-import type { Rollout } from '../model/rollout.ts';
-import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../model/serving.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../base/model/serving.ts';
 import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
 
 /**

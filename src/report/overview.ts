@@ -1,11 +1,11 @@
 // Builds the report of the `status` and `sweep` commands.
 
-import { withRuleId } from '../findings/finding.ts';
-import type { RolloutEntry, RunOutcome } from '../model/outcome.ts';
-import type { Rollout, Wait } from '../model/rollout.ts';
-import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
-import { formatWeight } from '../util/format.ts';
-import type { Ms } from '../util/units.ts';
+import { withRuleId } from '../base/findings/finding.ts';
+import type { RolloutEntry, RunOutcome } from '../base/model/outcome.ts';
+import type { Rollout, Wait } from '../base/model/rollout.ts';
+import { formatWeight } from '../base/util/format.ts';
+import type { Ms } from '../base/util/units.ts';
+import { formatAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';
 import { describeExternalControllerStatus } from './controllers/describe.ts';
 import { buildWarningsSection } from './details.ts';
 import { buildReportSection, type ReportSection } from './document.ts';

@@ -1,9 +1,9 @@
 // Builds the first line of a plan, which names the plan's most serious weakness.
 
-import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
-import { getRollbackRisk } from '../findings/rollback-risk.ts';
-import type { PlanDetails, RunOutcome } from '../model/outcome.ts';
-import { formatDuration } from '../util/format.ts';
+import type { RollbackCause, RollbackRisk } from '../base/findings/finding.ts';
+import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
+import type { PlanDetails, RunOutcome } from '../base/model/outcome.ts';
+import { formatDuration } from '../base/util/format.ts';
 import { findForecastBlindSpot, hasBacktestFailed } from './forecast.ts';
 import { type InlineText, inlineText } from './inline.ts';
 import { mergeRepeatedFindings } from './rejected.ts';

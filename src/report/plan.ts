@@ -1,24 +1,24 @@
 import { markdownTable } from 'markdown-table';
+import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../base/model/metric-spec.ts';
+import type { PeakResources, PlanDetails } from '../base/model/outcome.ts';
+import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
+import { findPlaceholders } from '../base/model/placeholders.ts';
+import type { Plan, PlannedStep } from '../base/model/plan.ts';
+import { doesHelmRunLast } from '../base/model/serving.ts';
+import type { Target } from '../base/model/target.ts';
+import { getWorkloadKind } from '../base/model/workload-kind.ts';
+import { roundOffFloatError } from '../base/promql/arithmetic.ts';
+import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../base/util/format.ts';
+import type { Ms, VersionRole } from '../base/util/units.ts';
 import {
   computeMinHoldForProviderDelay,
   findDelayedMetricsProviderToAwait,
   getMaxMetricsBucketWaitPerRollout,
   getMaxMetricsBucketWaitPerStep,
-} from '../analysis/counting/planned-buckets.ts';
-import { computeMinStepDuration } from '../analysis/thresholds/query-windows.ts';
-import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/metric-spec.ts';
-import type { PeakResources, PlanDetails } from '../model/outcome.ts';
-import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
-import { findPlaceholders } from '../model/placeholders.ts';
-import type { Plan, PlannedStep } from '../model/plan.ts';
-import { doesHelmRunLast } from '../model/serving.ts';
-import type { Target } from '../model/target.ts';
-import { getWorkloadKind } from '../model/workload-kind.ts';
-import { roundOffFloatError } from '../promql/arithmetic.ts';
-import { formatPlanAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
-import { isStableUpdatedInPlace } from '../rollout/machine/phases/in-place.ts';
-import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../util/format.ts';
-import type { Ms, VersionRole } from '../util/units.ts';
+} from '../core/analysis/counting/planned-buckets.ts';
+import { computeMinStepDuration } from '../core/analysis/thresholds/query-windows.ts';
+import { formatPlanAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';
+import { isStableUpdatedInPlace } from '../core/rollout/machine/phases/in-place.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
 import { describeConfigChanges } from './config-changes.ts';
 import { describeWhatExternalControllerRuns } from './controllers/sections.ts';

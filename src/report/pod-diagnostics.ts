@@ -1,9 +1,9 @@
-import { describePodFailures, findPodHealthRollbackReason } from '../analysis/pods/pods.ts';
-import type { Plan } from '../model/plan.ts';
-import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../model/pod-diagnostics.ts';
-import { PODS_METRIC_NAME } from '../model/pod-health.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { formatCount, formatResourceAmount, formatWeight } from '../util/format.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../base/model/pod-diagnostics.ts';
+import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { formatCount, formatResourceAmount, formatWeight } from '../base/util/format.ts';
+import { describePodFailures, findPodHealthRollbackReason } from '../core/analysis/pods/pods.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
 import {

@@ -1,7 +1,7 @@
-import { describeHeaderPatternType, formatCurlHeaderOrCookieOption } from '../model/cohort-text.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
-import type { Cohort } from '../model/traffic.ts';
+import { describeHeaderPatternType, formatCurlHeaderOrCookieOption } from '../base/model/cohort-text.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import type { Cohort } from '../base/model/traffic.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown } from './inline.ts';
 
 const describeHeaderOrCookieMatch = ({ kind, name, value, pattern }: Cohort): InlineText => {

@@ -1,16 +1,16 @@
 // Renders a metric's queries so that they can be pasted into Prometheus.
 
-import type { LatencySpec, MetricSpec } from '../model/metric-spec.ts';
-import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
-import { bindPlaceholders } from '../model/placeholders.ts';
-import type { Target } from '../model/target.ts';
+import type { LatencySpec, MetricSpec } from '../base/model/metric-spec.ts';
+import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
+import { bindPlaceholders } from '../base/model/placeholders.ts';
+import type { Target } from '../base/model/target.ts';
 import {
   buildRangeQuery,
   toHistogramSumSelector,
   toNativeHistogramCount,
   unwrapNativeHistogramCount,
-} from '../promql/selectors.ts';
-import type { VersionRole } from '../util/units.ts';
+} from '../base/promql/selectors.ts';
+import type { VersionRole } from '../base/util/units.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 
 const VERSION_ROLES: readonly VersionRole[] = ['canary', 'stable'];

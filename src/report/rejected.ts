@@ -1,10 +1,10 @@
 import { markdownTable } from 'markdown-table';
-import { getFindingAdvice } from '../findings/advice-by-reason.ts';
-import type { Finding } from '../findings/finding.ts';
-import { withRuleId } from '../findings/finding.ts';
-import { type ConfigFinding, hasConfigPosition } from '../findings/position.ts';
-import { getRollbackRisk } from '../findings/rollback-risk.ts';
-import type { RunOutcome } from '../model/outcome.ts';
+import { getFindingAdvice } from '../base/findings/advice-by-reason.ts';
+import type { Finding } from '../base/findings/finding.ts';
+import { withRuleId } from '../base/findings/finding.ts';
+import { type ConfigFinding, hasConfigPosition } from '../base/findings/position.ts';
+import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
+import type { RunOutcome } from '../base/model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';

@@ -1,8 +1,6 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
 
-import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/comparison/slowdown.ts';
-import { countServedAndExpectedRequests } from '../analysis/comparison/unanswered.ts';
-import type { LatencySpec } from '../model/metric-spec.ts';
+import type { LatencySpec } from '../base/model/metric-spec.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -16,12 +14,18 @@ import {
   sumCountsOverHttpRoutes,
   sumMatchingRouteCounts,
   toSlowRequestCountKey,
-} from '../model/readings.ts';
-import type { MetricState, Rollout } from '../model/rollout.ts';
-import { hasStickySessions } from '../model/sticky.ts';
-import { isClientAbortStatus, isClientError, isResponseStatus } from '../promql/statuses.ts';
-import { formatCount, formatNumber, formatRate, formatRatio } from '../util/format.ts';
-import type { VersionRole } from '../util/units.ts';
+} from '../base/model/readings.ts';
+import type { MetricState, Rollout } from '../base/model/rollout.ts';
+import { hasStickySessions } from '../base/model/sticky.ts';
+import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
+import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
+import type { VersionRole } from '../base/util/units.ts';
+import {
+  findReportableSlowdown,
+  getMsPerHistogramUnit,
+  RELEVANT_SLOWDOWN,
+} from '../core/analysis/comparison/slowdown.ts';
+import { countServedAndExpectedRequests } from '../core/analysis/comparison/unanswered.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 import { listRouteDisplayNames } from './subject.ts';

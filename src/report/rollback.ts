@@ -1,10 +1,10 @@
 // Renders the top of a rollback report: the failure, the affected routes, the impact on users, the current traffic and
 // the next step.
 
-import { getNextStepAfterRollback, ROLLBACK_DOCS_PAGE } from '../findings/advice-by-reason.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
-import { formatTime } from '../util/format.ts';
+import { getNextStepAfterRollback, ROLLBACK_DOCS_PAGE } from '../base/findings/advice-by-reason.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { formatTime } from '../base/util/format.ts';
+import { getFailedCanaryExpiry } from '../core/rollout/machine/held-canary.ts';
 import { describeUserImpact } from './harm.ts';
 import {
   boldText,

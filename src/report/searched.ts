@@ -1,4 +1,4 @@
-import type { SearchScope } from '../model/outcome.ts';
+import type { SearchScope } from '../base/model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 import type { ReportSubject } from './subject.ts';

@@ -1,15 +1,15 @@
 // Builds the always-visible lines of a rollout report.
 
-import { formatFailureRates } from '../analysis/comparison/verdict-text.ts';
-import { isSameImage } from '../kube/objects/image-name.ts';
-import { isCountingMatchedUserTraffic } from '../model/cohort.ts';
-import { LOGS_METRIC_NAME } from '../model/logs.ts';
-import type { ContainerImage } from '../model/plan.ts';
-import type { Rollout, UnanalysedPeriod, Wait } from '../model/rollout.ts';
-import { findRouterNeedForReadyStablePod } from '../model/serving.ts';
-import { isAwaitingApproval } from '../rollout/machine/waiting.ts';
-import { formatCount, formatDuration, formatTime, formatWeight } from '../util/format.ts';
-import type { Ms } from '../util/units.ts';
+import { isSameImage } from '../base/kube/objects/image-name.ts';
+import { isCountingMatchedUserTraffic } from '../base/model/cohort.ts';
+import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import type { ContainerImage } from '../base/model/plan.ts';
+import type { Rollout, UnanalysedPeriod, Wait } from '../base/model/rollout.ts';
+import { findRouterNeedForReadyStablePod } from '../base/model/serving.ts';
+import { formatCount, formatDuration, formatTime, formatWeight } from '../base/util/format.ts';
+import type { Ms } from '../base/util/units.ts';
+import { formatFailureRates } from '../core/analysis/comparison/verdict-text.ts';
+import { isAwaitingApproval } from '../core/rollout/machine/waiting.ts';
 import { describeCanaryCleanup, describeWaysToSendCommand } from './commands.ts';
 import {
   boldText,

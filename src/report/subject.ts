@@ -1,18 +1,18 @@
 // Derives the names, versions and traffic share of the release that a report describes.
 
-import { hasMovingTag, isSameImage, withoutImageDigest } from '../kube/objects/image-name.ts';
-import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
-import { LOGS_METRIC_NAME } from '../model/logs.ts';
-import type { MetricSpec } from '../model/metric-spec.ts';
-import type { RunOutcome } from '../model/outcome.ts';
-import type { ContainerImage, Plan, PlannedStep } from '../model/plan.ts';
-import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
-import { hasStageFlag } from '../model/stage-flags.ts';
-import type { Target } from '../model/target.ts';
-import type { VerificationLevel } from '../model/traffic.ts';
-import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
-import { formatWeight } from '../util/format.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
+import { hasMovingTag, isSameImage, withoutImageDigest } from '../base/kube/objects/image-name.ts';
+import { getApiGroup, type ObjectRef } from '../base/kube/objects/objects.ts';
+import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import type { MetricSpec } from '../base/model/metric-spec.ts';
+import type { RunOutcome } from '../base/model/outcome.ts';
+import type { ContainerImage, Plan, PlannedStep } from '../base/model/plan.ts';
+import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
+import { hasStageFlag } from '../base/model/stage-flags.ts';
+import type { Target } from '../base/model/target.ts';
+import type { VerificationLevel } from '../base/model/traffic.ts';
+import { formatWeight } from '../base/util/format.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../base/util/units.ts';
+import { isStableOnOldVersion } from '../core/rollout/machine/phases/in-place.ts';
 import { summariseConfigChanges } from './config-changes.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToPlain } from './inline.ts';
 

@@ -1,9 +1,9 @@
-import { OTHER_BUCKETS_NOTE } from '../analysis/comparison/verdict-text.ts';
-import type { PlannedStep } from '../model/plan.ts';
-import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
-import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
-import { formatNumber, formatRatio, formatWeight } from '../util/format.ts';
-import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
+import type { PlannedStep } from '../base/model/plan.ts';
+import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
+import { formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
+import { OTHER_BUCKETS_NOTE } from '../core/analysis/comparison/verdict-text.ts';
+import { hasStepPassedWithoutData } from '../core/rollout/machine/steps.ts';
 import { formatCommandActor } from './audit.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {

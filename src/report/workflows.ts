@@ -1,9 +1,9 @@
 import { markdownTable } from 'markdown-table';
-import { buildCheckJobRef } from '../kube/objects/check-job.ts';
-import { describeCheckKind, isJobCheck, type RequestedCheck } from '../model/checks.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { formatDuration, formatWeight } from '../util/format.ts';
+import { buildCheckJobRef } from '../base/kube/objects/check-job.ts';
+import { describeCheckKind, isJobCheck, type RequestedCheck } from '../base/model/checks.ts';
+import type { Plan } from '../base/model/plan.ts';
+import type { Rollout } from '../base/model/rollout.ts';
+import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import {
   buildWorkflowRunLink,

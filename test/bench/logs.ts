@@ -2,16 +2,16 @@
 //
 //    npx node test/bench/logs.ts
 
-import { ODDS_THRESHOLDS } from '../../src/analysis/comparison/verdict.ts';
+import type { VersionLogCounts } from '../../src/base/model/logs.ts';
+import type { VersionRole } from '../../src/base/util/units.ts';
+import { ODDS_THRESHOLDS } from '../../src/core/analysis/comparison/verdict.ts';
 import {
   addLogsReading,
   computeLogsVerdict,
   INITIAL_LOGS_STATE,
   LOG_READ_INTERVAL_MS,
   MAX_PODS_PER_READ,
-} from '../../src/analysis/logs/compare-logs.ts';
-import type { VersionLogCounts } from '../../src/model/logs.ts';
-import type { VersionRole } from '../../src/util/units.ts';
+} from '../../src/core/analysis/logs/compare-logs.ts';
 import { createRandomStream } from '../sandbox/random.ts';
 
 const RUNS = 1_000;

@@ -8,16 +8,16 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { createListRef, POD } from '../../src/kube/objects/objects.ts';
-import type { BoundQuery, Sample } from '../../src/model/sample.ts';
+import { PRESETS } from '../../src/adapters/providers/presets/index.ts';
+import type { createPrometheusProvider } from '../../src/adapters/providers/prometheus/index.ts';
+import { createHttpClient } from '../../src/adapters/system/http/http.ts';
+import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
 import { validateMetrics } from '../../src/preflight/validate-metrics.ts';
-import { PRESETS } from '../../src/providers/presets/index.ts';
-import type { createPrometheusProvider } from '../../src/providers/prometheus/index.ts';
-import { createHttpClient } from '../../src/system/http/http.ts';
 import { startRealPrometheus, type WrittenSeries, writeSeries } from '../conformance/prometheus/server.ts';
 import { buildTestSpec } from '../fakes/spec.ts';
-import { buildThreeStepPlan } from '../unit/rollout/plan.ts';
-import { mockWorkload } from '../unit/rollout/reconciler/adapters.ts';
+import { buildThreeStepPlan } from '../unit/core/rollout/plan.ts';
+import { mockWorkload } from '../unit/core/rollout/reconciler/adapters.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const { values: options } = parseArgs({
@@ -103,7 +103,7 @@ for (const size of options.sizes.split(',')) {
   ];
   for (const [code, folder] of sources) {
     const module: { createPrometheusProvider: typeof createPrometheusProvider } = await import(
-      join(folder, 'src/providers/prometheus/index.ts')
+      join(folder, 'src/adapters/providers/prometheus/index.ts')
     );
     const client = createHttpClient({ environment: {} });
     let [bytes, series] = [0, 0];

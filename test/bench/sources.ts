@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runAction } from '../../src/action/program.ts';
-import { startActionProcess } from '../../src/action/start.ts';
+import { runAction } from '../../src/front-ends/action/program.ts';
+import { startActionProcess } from '../../src/front-ends/action/start.ts';
 import { startVirtualTime, type VirtualEnvironment } from '../sandbox/virtual/index.ts';
 import { BENCH_PROVIDERS, type BenchProvider } from './sources/providers.ts';
 import {

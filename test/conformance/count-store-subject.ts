@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
+import { createAuthenticators } from '../../src/adapters/providers/auth/index.ts';
+import { createMetricsProvider, type MetricsProviderOptions } from '../../src/adapters/providers/index.ts';
+import { METRICS_VENDORS } from '../../src/adapters/providers/vendors/index.ts';
+import type { Finding } from '../../src/base/findings/finding.ts';
+import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
+import type { Spec } from '../../src/base/model/spec.ts';
+import type { Http, HttpOptions } from '../../src/base/ports/http.ts';
 import { parseConfigToSpec } from '../../src/config/read.ts';
 import type { ConfigResult } from '../../src/config/result.ts';
-import type { Finding } from '../../src/findings/finding.ts';
-import { createListRef, POD } from '../../src/kube/objects/objects.ts';
-import type { BoundQuery, Sample } from '../../src/model/sample.ts';
-import type { Spec } from '../../src/model/spec.ts';
-import type { Http, HttpOptions } from '../../src/ports/http.ts';
-import { createAuthenticators } from '../../src/providers/auth/index.ts';
-import { createMetricsProvider, type MetricsProviderOptions } from '../../src/providers/index.ts';
-import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
 import type { RecordedRequest } from '../sandbox/stores/counting.ts';
 import {
   buildTargetGroupBinding,

@@ -1,7 +1,7 @@
 // Conformance cases for metrics providers that count requests in time buckets. They need no test runner, so they can
 // run against mocks, recorded responses and real servers.
 import assert from 'node:assert/strict';
-import type { Sample } from '../../src/model/sample.ts';
+import type { Sample } from '../../src/base/model/sample.ts';
 import type { RecordedRequest } from '../sandbox/stores/counting.ts';
 import { PROVIDER_RETRY_AFTER_MS, type ProviderFault } from '../sandbox/stores/index.ts';
 import { PROVIDER_API_KEY } from '../sandbox/stores/usages.ts';

@@ -1,5 +1,5 @@
 // The header patterns of the conformance suite, and the form in which each router must write them.
-import type { Cohort } from '../../src/model/traffic.ts';
+import type { Cohort } from '../../src/base/model/traffic.ts';
 
 export const PATTERN_COHORTS: readonly Cohort[] = [
   { kind: 'header', name: 'x-canary', value: 'qa.', pattern: { type: 'prefix', text: 'qa.' } },

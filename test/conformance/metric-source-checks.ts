@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { BoundQuery } from '../../src/model/sample.ts';
+import type { BoundQuery } from '../../src/base/model/sample.ts';
 import {
   buildCountedQuery,
   buildLatencyQuery,

@@ -1,7 +1,7 @@
-import { createListRef, POD } from '../../src/kube/objects/objects.ts';
-import type { MetricEndpoint } from '../../src/model/endpoint.ts';
-import type { BoundQuery, Sample } from '../../src/model/sample.ts';
-import type { MetricsProvider, ProviderCheckResult } from '../../src/ports/metrics-provider.ts';
+import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import type { MetricEndpoint } from '../../src/base/model/endpoint.ts';
+import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../src/base/ports/metrics-provider.ts';
 
 type Points = readonly (readonly [at: number, value: number])[];
 type Labels = Readonly<Record<string, string>>;

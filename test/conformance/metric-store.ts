@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { createListRef, POD } from '../../src/kube/objects/objects.ts';
-import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/model/sample.ts';
-import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import { createPrometheusProvider } from '../../src/providers/prometheus/index.ts';
-import { createHttpClient } from '../../src/system/http/http.ts';
+import { createPrometheusProvider } from '../../src/adapters/providers/prometheus/index.ts';
+import { createHttpClient } from '../../src/adapters/system/http/http.ts';
+import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/base/model/sample.ts';
+import type { MetricsProvider } from '../../src/base/ports/metrics-provider.ts';
 
 /**
  * A Prometheus-compatible server that has scraped `http_requests_total` and `http_request_duration_seconds_bucket` a

@@ -1,8 +1,8 @@
-import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { routers } from '../../src/routers/index.ts';
-import type { BasisPoints } from '../../src/util/units.ts';
-import { buildRouterTarget } from '../unit/routers/routes.ts';
+import { routers } from '../../src/adapters/routers/index.ts';
+import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectRef } from '../../src/base/kube/objects/objects.ts';
+import type { BasisPoints } from '../../src/base/util/units.ts';
+import { buildRouterTarget } from '../unit/adapters/routers/routes.ts';
 import { createRouterDriver, removeFencingTokens } from './router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject, type SnapshotEntry } from './world.ts';
 

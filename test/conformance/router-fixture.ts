@@ -1,14 +1,18 @@
 import type fc from 'fast-check';
 import { expect } from 'vitest';
-import type { RuleId } from '../../src/findings/catalog/index.ts';
-import type { Finding } from '../../src/findings/finding.ts';
-import { ANNOTATION_PREFIX, type FencingGuard, getFencingTokenField } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
-import type { ReasonCode } from '../../src/model/reason.ts';
-import type { Target } from '../../src/model/target.ts';
-import { buildTrafficSplitFromWeight } from '../../src/model/traffic.ts';
-import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import type { BasisPoints, Json } from '../../src/util/units.ts';
+import type { RuleId } from '../../src/base/findings/catalog/index.ts';
+import type { Finding } from '../../src/base/findings/finding.ts';
+import {
+  ANNOTATION_PREFIX,
+  type FencingGuard,
+  getFencingTokenField,
+} from '../../src/base/kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../src/base/kube/objects/objects.ts';
+import type { ReasonCode } from '../../src/base/model/reason.ts';
+import type { Target } from '../../src/base/model/target.ts';
+import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import type { TrafficRouter } from '../../src/base/ports/traffic-router.ts';
+import type { BasisPoints, Json } from '../../src/base/util/units.ts';
 import type { SecondBackendEffects } from './router-one-backend.ts';
 import {
   applyRequestsOrThrow,

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
-import type { ObjectRef } from '../../src/kube/objects/objects.ts';
-import type { Target } from '../../src/model/target.ts';
-import type { Traffic } from '../../src/model/traffic.ts';
-import type { Json } from '../../src/util/units.ts';
+import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
+import type { ObjectRef } from '../../src/base/kube/objects/objects.ts';
+import type { Target } from '../../src/base/model/target.ts';
+import type { Traffic } from '../../src/base/model/traffic.ts';
+import type { Json } from '../../src/base/util/units.ts';
 import {
   createRouterDriver,
   createValidatingWriteHook,

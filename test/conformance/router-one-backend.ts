@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
+import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
 import {
   buildFindingMatcher,
   createRouterDriver,

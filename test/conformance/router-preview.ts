@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../src/kube/objects/fencing-tokens.ts';
-import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
-import type { Target } from '../../src/model/target.ts';
-import type { Cohort, Traffic } from '../../src/model/traffic.ts';
-import type { Json } from '../../src/util/units.ts';
+import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
+import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/base/kube/objects/objects.ts';
+import type { Target } from '../../src/base/model/target.ts';
+import type { Cohort, Traffic } from '../../src/base/model/traffic.ts';
+import type { Json } from '../../src/base/util/units.ts';
 import { buildExpectedPatternJson, PATTERN_COHORTS } from './header-patterns.ts';
 import {
   createRouterDriver,

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { RuleId } from '../../src/findings/catalog/index.ts';
-import { createRolloutFencingTokens, readFencingToken } from '../../src/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../src/kube/objects/managed.ts';
-import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
-import type { ReasonCode } from '../../src/model/reason.ts';
-import { buildTrafficSplitFromWeight } from '../../src/model/traffic.ts';
-import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { asArray, asRecord } from '../../src/util/shape.ts';
-import type { BasisPoints, Json } from '../../src/util/units.ts';
+import type { RuleId } from '../../src/base/findings/catalog/index.ts';
+import { createRolloutFencingTokens, readFencingToken } from '../../src/base/kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../src/base/kube/objects/managed.ts';
+import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/base/kube/objects/objects.ts';
+import type { ReasonCode } from '../../src/base/model/reason.ts';
+import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import type { TrafficRouter } from '../../src/base/ports/traffic-router.ts';
+import { asArray, asRecord } from '../../src/base/util/shape.ts';
+import type { BasisPoints, Json } from '../../src/base/util/units.ts';
 import { chooseCaseCount } from '../case-sampling.ts';
 import { applyJsonPatchLikeApiServer } from '../fakes/json-patch.ts';
 import {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { BoundQuery, Sample } from '../../src/model/sample.ts';
-import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import type { VersionRole } from '../../src/util/units.ts';
+import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
+import type { MetricsProvider } from '../../src/base/ports/metrics-provider.ts';
+import type { VersionRole } from '../../src/base/util/units.ts';
 
 /** The request counters that a pod or the router exposes, by version and status code. */
 export type CountsByStatusCode = Readonly<Record<VersionRole, Readonly<Record<string, number>>>>;

@@ -1,11 +1,11 @@
 import { beforeAll, expect, test } from 'vitest';
-import { createClusterClient } from '../../src/kube/client/cluster.ts';
-import { CONFIG_MAP, createObjectRef, LEASE } from '../../src/kube/objects/objects.ts';
-import type { Clock } from '../../src/ports/clock.ts';
-import type { Cluster } from '../../src/ports/cluster.ts';
-import type { StateStore } from '../../src/ports/state-store.ts';
-import { listOpenRollouts } from '../../src/rollout/state/open-rollouts.ts';
-import { createStateStore } from '../../src/rollout/state/state-store.ts';
+import { createClusterClient } from '../../src/adapters/cluster/cluster.ts';
+import { listOpenRollouts } from '../../src/adapters/state/open-rollouts.ts';
+import { createStateStore } from '../../src/adapters/state/state-store.ts';
+import { CONFIG_MAP, createObjectRef, LEASE } from '../../src/base/kube/objects/objects.ts';
+import type { Clock } from '../../src/base/ports/clock.ts';
+import type { Cluster } from '../../src/base/ports/cluster.ts';
+import type { StateStore } from '../../src/base/ports/state-store.ts';
 import { buildTestPlan, buildTestRollout } from '../fakes/rollout.ts';
 import type { AdminConnection, GrantedRbacRule } from './api-client.ts';
 

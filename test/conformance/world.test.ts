@@ -6,8 +6,8 @@ import {
   buildTestAbsentOperation,
   buildTestOperation,
   type PatchOperation,
-} from '../../src/kube/objects/json-patch.ts';
-import { createObjectRef } from '../../src/kube/objects/objects.ts';
+} from '../../src/base/kube/objects/json-patch.ts';
+import { createObjectRef } from '../../src/base/kube/objects/objects.ts';
 import { createValidatingWriteHook } from './router-fixture.ts';
 import { applyRequestsOrThrow, type ClusterSnapshot, createClusterSnapshot } from './world.ts';
 

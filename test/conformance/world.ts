@@ -6,8 +6,8 @@ import {
   type ReadRef,
   toCacheKey,
   type WriteRequest,
-} from '../../src/kube/objects/objects.ts';
-import { toCanonicalJson } from '../../src/util/shape.ts';
+} from '../../src/base/kube/objects/objects.ts';
+import { toCanonicalJson } from '../../src/base/util/shape.ts';
 import { applyJsonPatchLikeApiServer } from '../fakes/json-patch.ts';
 
 /** An immutable set of objects, as an API server would store them. Every change returns a new snapshot. */

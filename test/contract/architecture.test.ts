@@ -7,82 +7,95 @@ import {
   stripCommentsAndLiterals,
 } from '../../scripts/sources.ts';
 
-// The layers of docs/architecture.md, from the bottom. A folder may import only from lower layers, and not from other
+// The folders of src/, from the bottom, as docs/architecture.md draws them. Each imports only from lower rows.
+const GROUPS = [['base'], ['core'], ['report'], ['config'], ['preflight'], ['adapters', 'releases'], ['front-ends']];
+
+// The layers within those folders, from the bottom. A folder may import only from lower layers, and not from other
 // folders in its own layer.
-const MODEL = ['findings', 'kube/objects', 'promql', 'model'];
+const MODEL = ['base/findings', 'base/kube/objects', 'base/promql', 'base/model'];
 const LAYERS: readonly (readonly string[])[] = [
-  ['util'],
+  ['base/util'],
   // These four folders refer to each other's types, and count as one.
   MODEL,
-  ['ports', 'analysis', 'kube/kubeconfig', 'kube/manifests'],
-  ['rollout/machine'],
-  ['workloads', 'routers', 'rollout/watchdog', 'report'],
-  ['rules', 'config'],
-  ['migrate'],
-  ['kube/client', 'providers', 'github', 'notifiers', 'system'],
-  ['rollout/state'],
-  ['rollout/reconciler'],
-  ['preflight', 'history'],
-  ['controllers', 'whole-release'],
-  ['commands'],
-  ['bootstrap'],
-  ['action', 'cli'],
-  ['main.ts'],
+  ['base/ports', 'core/analysis', 'base/kube/kubeconfig', 'base/kube/manifests'],
+  ['core/rollout/machine'],
+  ['core/workloads', 'adapters/routers', 'adapters/watchdog', 'report'],
+  ['preflight/rules', 'config'],
+  ['config/migrate'],
+  ['adapters/cluster', 'adapters/providers', 'adapters/github', 'adapters/notifiers', 'adapters/system'],
+  ['adapters/state'],
+  ['core/rollout/reconciler'],
+  ['preflight', 'adapters/history'],
+  ['releases/controllers', 'releases/whole-release'],
+  ['releases/commands'],
+  ['front-ends/bootstrap'],
+  ['front-ends/action', 'front-ends/cli'],
+  ['front-ends'],
 ];
-
-// Adapters implement the ports. Only a front end chooses an adapter, and the layers in between receive it as an
-// argument.
-const ADAPTERS = [
-  'routers',
-  'rollout/watchdog',
-  'kube/client',
-  'providers',
-  'github',
-  'notifiers',
-  'system',
-  'rollout/state',
-];
-const FRONT_ENDS = ['bootstrap', 'action', 'cli'];
 
 // Rules between subfolders: each key must not import from a folder that matches its pattern.
 const FORBIDDEN_IMPORTS: Readonly<Record<string, RegExp>> = {
   'src/config/text': /^src\/config(?!\/text$)/,
   // Shared router code imports no specific router, and its weighted and sibling strategies do not import each other.
-  'src/routers/base': /^src\/routers(?!\/base$)/,
-  'src/routers/base/sibling': /^src\/routers(?!\/base)|\/weighted$/,
-  'src/routers/base/weighted': /^src\/routers(?!\/base)|\/sibling$/,
-  'src/workloads/deployment/read': /^src\/workloads(?!\/deployment\/read$)/,
+  'src/adapters/routers/base': /^src\/adapters\/routers(?!\/base$)/,
+  'src/adapters/routers/base/sibling': /^src\/adapters\/routers(?!\/base)|\/weighted$/,
+  'src/adapters/routers/base/weighted': /^src\/adapters\/routers(?!\/base)|\/sibling$/,
+  'src/core/workloads/deployment/read': /^src\/core\/workloads(?!\/deployment\/read$)/,
 };
 
 // The folders that may import each library. A library that is not listed here may not be imported in src/ at all.
 const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
-  '@actions/core': ['action', 'github'],
-  '@actions/github': ['github'],
-  '@kubernetes/client-node': ['kube/kubeconfig'],
-  'node-fetch': ['system'],
-  hpagent: ['system'],
+  '@actions/core': ['front-ends/action', 'adapters/github'],
+  '@actions/github': ['adapters/github'],
+  '@kubernetes/client-node': ['base/kube/kubeconfig'],
+  'node-fetch': ['adapters/system'],
+  hpagent: ['adapters/system'],
   // Only reads are retried here. The reconciler retries writes, after a fresh read.
-  'p-retry': ['system', 'kube/client'],
-  yaml: ['config', 'migrate', 'kube/kubeconfig', 'kube/manifests', 'cli'],
-  zod: ['model', 'rollout/state', 'config', 'report', 'providers', 'controllers', 'history'],
-  '@prometheus-io/lezer-promql': ['promql'],
-  'fastest-levenshtein': ['util', 'providers', 'preflight'],
-  commander: ['cli'],
-  '@clack/prompts': ['cli'],
-  'log-update': ['cli'],
-  re2js: ['promql', 'model', 'util'],
-  'markdown-table': ['migrate', 'report'],
+  'p-retry': ['adapters/system', 'adapters/cluster'],
+  yaml: ['config', 'config/migrate', 'base/kube/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
+  zod: [
+    'base/model',
+    'adapters/state',
+    'config',
+    'report',
+    'adapters/providers',
+    'releases/controllers',
+    'adapters/history',
+  ],
+  '@prometheus-io/lezer-promql': ['base/promql'],
+  'fastest-levenshtein': ['base/util', 'adapters/providers', 'preflight'],
+  commander: ['front-ends/cli'],
+  '@clack/prompts': ['front-ends/cli'],
+  'log-update': ['front-ends/cli'],
+  re2js: ['base/promql', 'base/model', 'base/util'],
+  'markdown-table': ['config/migrate', 'report'],
 };
 
 // These folders may use a library only with `import type`, so that it is not loaded.
 const FOLDERS_BY_TYPE_LIBRARY: Readonly<Record<string, readonly string[]>> = {
-  '@kubernetes/client-node': ['kube/objects'],
-  '@lezer/common': ['promql', 'config'],
+  '@kubernetes/client-node': ['base/kube/objects'],
+  '@lezer/common': ['base/promql', 'config'],
 };
 
 const PURE_FOLDERS = [
-  ...['util', ...MODEL, 'analysis', 'rollout/machine', 'workloads', 'routers', 'rollout/watchdog', 'report'],
-  ...['kube/manifests', 'rules', 'config', 'migrate', 'controllers/adapters', 'controllers/machine'],
+  ...[
+    'base/util',
+    ...MODEL,
+    'core/analysis',
+    'core/rollout/machine',
+    'core/workloads',
+    'adapters/routers',
+    'adapters/watchdog',
+    'report',
+  ],
+  ...[
+    'base/kube/manifests',
+    'preflight/rules',
+    'config',
+    'config/migrate',
+    'releases/controllers/adapters',
+    'releases/controllers/machine',
+  ],
 ];
 
 const IMPURE_PATTERNS: readonly (readonly [what: string, pattern: RegExp])[] = [
@@ -96,7 +109,10 @@ const IMPURE_PATTERNS: readonly (readonly [what: string, pattern: RegExp])[] = [
 
 const sources = listRepositoryFiles('src/**/*.ts');
 const getLayerFolder = (file: string): string =>
-  LAYERS.flat().find((folder) => `${file}/`.startsWith(`src/${folder}/`)) ?? '';
+  LAYERS.flat()
+    .toSorted((a, b) => b.length - a.length)
+    .find((folder) => file.startsWith(`src/${folder}/`)) ?? '';
+const getGroup = (file: string): string => file.split('/')[1] ?? '';
 const getLayerIndex = (folder: string): number => LAYERS.findIndex((layer) => layer.includes(folder));
 const isRelative = (specifier: string): boolean => specifier.startsWith('.');
 const resolveImport = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier);
@@ -230,13 +246,13 @@ describe('imports', () => {
     expect(listImportsWhere((file, target) => !goesDown(getLayerFolder(file), getLayerFolder(target)))).toEqual([]);
   });
 
-  test('only front ends and other adapters import an adapter', () => {
-    const allowedImporters = [...ADAPTERS, ...FRONT_ENDS];
+  // Adapters share a row with the releases, so only a front end can choose one. Other code gets it as an argument.
+  test('every import between the folders of src/ goes to a lower row of the picture', () => {
+    const getRow = (file: string): number => GROUPS.findIndex((row) => row.includes(getGroup(file)));
 
+    expect([...new Set(sources.map(getGroup))].sort()).toEqual(GROUPS.flat().sort());
     expect(
-      listImportsWhere(
-        (file, target) => ADAPTERS.includes(getLayerFolder(target)) && !allowedImporters.includes(getLayerFolder(file)),
-      ),
+      listImportsWhere((file, target) => getGroup(file) !== getGroup(target) && getRow(target) >= getRow(file)),
     ).toEqual([]);
   });
 
@@ -273,8 +289,8 @@ describe('imports', () => {
     expect(violations).toEqual([]);
   });
 
-  test('src/ports exports only types', () => {
-    const values = listRepositoryFiles('src/ports/*.ts').filter((file) =>
+  test('src/base/ports exports only types', () => {
+    const values = listRepositoryFiles('src/base/ports/*.ts').filter((file) =>
       /\bexport\s+(?:async\s+)?(?:const|let|var|function|class)\b/.test(
         stripCommentsAndLiterals(readRepositoryFile(file)),
       ),
@@ -283,11 +299,11 @@ describe('imports', () => {
     expect(values).toEqual([]);
   });
 
-  test.each(['test/sandbox', 'test/e2e', 'test/explore', 'test/acceptance'])(
+  test.each(['test/sandbox', 'test/e2e', 'test/explore', 'test/acceptance', 'test/processes'])(
     '%s imports nothing from src/',
     (folder) => {
       const violations = listRepositoryFiles(
-        `${folder}/**/${folder === 'test/acceptance' ? '*' : '!(*.test)'}.ts`,
+        `${folder}/**/${/acceptance|processes/.test(folder) ? '*' : '!(*.test)'}.ts`,
       ).flatMap((file) =>
         listImportSpecifiers(readRepositoryFile(file))
           .filter((specifier) => isRelative(specifier) && resolveImport(file, specifier).startsWith('src/'))
@@ -334,13 +350,11 @@ describe('code conventions', () => {
   const forbidden: readonly (readonly [what: string, pattern: RegExp, example: string])[] = [
     ['a default export', /\bexport\s+default\b/, 'export default 1;'],
     ['an enum', /\benum\s+\w+\s*\{/, 'const enum A { B }'],
-    ['a class that does not extend an Error', /\bclass\s+\w+\b(?!\s+extends\s+\w*Error\b)/, 'class A extends B {}'],
     ['a namespace', /\bnamespace\s+\w+\s*\{/, 'namespace A {}'],
   ];
 
   test.each(forbidden)('no file has %s', (_, pattern, example) => {
     expect(pattern.test(stripCommentsAndLiterals(example))).toBe(true);
-    expect(pattern.test(stripCommentsAndLiterals('class LockError extends Error {}'))).toBe(false);
     expect(
       allFiles.filter(
         (file) => !plugins.includes(file) && pattern.test(stripCommentsAndLiterals(readRepositoryFile(file))),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readRepositoryFile } from '../../scripts/sources.ts';
-import { COMMENT_COMMANDS } from '../../src/github/chatops.ts';
+import { COMMENT_COMMANDS } from '../../src/adapters/github/chatops.ts';
 import {
   asYamlList,
   asYamlMap,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
-import { CLUSTER_CHECKS } from '../../src/rules/index.ts';
+import { CLUSTER_CHECKS } from '../../src/preflight/rules/index.ts';
 
 const e2eSuiteText = listRepositoryFiles('test/e2e/suites/clusters/*.ts', 'test/e2e/real-node/*.ts')
   .map(readRepositoryFile)

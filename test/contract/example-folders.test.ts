@@ -1,4 +1,4 @@
-// Static checks of examples/. test/acceptance/examples.test.ts runs the examples.
+// Static checks of examples/. test/acceptance/examples/examples.test.ts runs the examples.
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { listRepositoryFiles, REPOSITORY_ROOT, readRepositoryFile } from '../../scripts/sources.ts';

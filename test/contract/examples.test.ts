@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { PRESET_NAMES } from '../../src/adapters/providers/presets/index.ts';
+import { METRICS_VENDORS } from '../../src/adapters/providers/vendors/index.ts';
+import { routeKinds } from '../../src/adapters/routers/index.ts';
+import { formatFindingWithPosition } from '../../src/base/findings/position.ts';
+import { getApiGroup } from '../../src/base/kube/objects/objects.ts';
 import { parseConfigToSpec } from '../../src/config/read.ts';
-import { formatFindingWithPosition } from '../../src/findings/position.ts';
-import { getApiGroup } from '../../src/kube/objects/objects.ts';
-import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
-import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
-import { routeKinds } from '../../src/routers/index.ts';
 import {
   asYamlMap,
   documentedExamples,

@@ -1,11 +1,11 @@
-// Keeps text from leaving the program without passing the secret masker. See `src/bootstrap/exits.ts`.
+// Keeps text from leaving the program without passing the secret masker. See `src/front-ends/bootstrap/exits.ts`.
 import { expect, expectTypeOf, test } from 'vitest';
 import { listRepositoryFiles, readRepositoryFile, stripCommentsAndLiterals } from '../../scripts/sources.ts';
-import { withMaskedArguments } from '../../src/bootstrap/exits.ts';
+import type { ReleaseNote } from '../../src/base/model/external-note.ts';
+import type { TEXT_FIELDS, VERBATIM_FIELDS } from '../../src/base/model/text-fields.ts';
 import { createSecretMasker } from '../../src/config/secrets/masker.ts';
-import type { ReleaseNote } from '../../src/model/external-note.ts';
-import type { TEXT_FIELDS, VERBATIM_FIELDS } from '../../src/model/text-fields.ts';
-import type { JobResult } from '../../src/rollout/reconciler/run-to-end.ts';
+import type { JobResult } from '../../src/core/rollout/reconciler/run-to-end.ts';
+import { withMaskedArguments } from '../../src/front-ends/bootstrap/exits.ts';
 
 const codeByFile = listRepositoryFiles('src/**/*.ts').map(
   (file) => [file.slice('src/'.length), stripCommentsAndLiterals(readRepositoryFile(file))] as const,
@@ -17,54 +17,76 @@ const EXITS: readonly (readonly [what: string, pattern: RegExp, files: readonly 
     'prints',
     /\bprocess\.std(?:out|err)\b|\bconsole\.|\} = process;/,
     [
-      ...['action/program.ts', 'action/runner/log.ts', 'action/start.ts'],
-      ...['cli/init/choose.ts', 'cli/init/kubeconfig.ts', 'cli/live.ts', 'cli/main.ts', 'cli/program.ts'],
-      ...['cli/run.ts', 'cli/terminal.ts'],
+      'front-ends/action/program.ts',
+      'front-ends/action/runner/log.ts',
+      'front-ends/action/start.ts',
+      'front-ends/cli/init/choose.ts',
+      'front-ends/cli/init/kubeconfig.ts',
+      'front-ends/cli/live.ts',
+      'front-ends/cli.ts',
+      'front-ends/cli/program.ts',
+      'front-ends/cli/run.ts',
+      'front-ends/cli/terminal.ts',
     ],
   ],
   [
     'writes a file or an output',
     /(?<![.\w])(?:(?:write|append)File(?:Sync)?|createWriteStream|setOutput|saveState|exportVariable)\((?!name:)/,
     [
-      ...['action/runner/outputs.ts', 'action/runner/state.ts', 'bootstrap/page/write.ts', 'cli/init/image-step.ts'],
-      ...['cli/init/init.ts', 'github/outbox.ts', 'github/reporters.ts', 'system/private-folder.ts'],
+      'front-ends/action/runner/outputs.ts',
+      'front-ends/action/runner/state.ts',
+      'front-ends/bootstrap/page/write.ts',
+      'front-ends/cli/init/image-step.ts',
+      'front-ends/cli/init/init.ts',
+      'adapters/github/outbox.ts',
+      'adapters/github/reporters.ts',
+      'adapters/system/private-folder.ts',
     ],
   ],
   [
     'creates a client for GitHub or HTTP',
     /\b(?:createGitHubClient|createHttpClient)\(/,
-    ['bootstrap/compose.ts', 'bootstrap/reporting.ts', 'github/resend.ts'],
+    ['front-ends/bootstrap/compose.ts', 'front-ends/bootstrap/reporting.ts', 'adapters/github/resend.ts'],
   ],
   [
     'sends reports',
     /\b(?:createReportingContext|createReporterGroup)\(|\breports\.(?:report|conclude)\(/,
     [
-      'action/program.ts',
-      'bootstrap/compose.ts',
-      'bootstrap/execute.ts',
-      'bootstrap/reporting.ts',
-      'cli/init/shared.ts',
-      'cli/run.ts',
+      'front-ends/action/program.ts',
+      'front-ends/bootstrap/compose.ts',
+      'front-ends/bootstrap/execute.ts',
+      'front-ends/bootstrap/reporting.ts',
+      'front-ends/cli/init/shared.ts',
+      'front-ends/cli/run.ts',
     ],
   ],
   [
     'runs a command, and must mask its outcome',
     /\b(?:runReleaseCommand|runControlCommand|finishInterruptedRun)\(/,
-    ['action/program.ts', 'bootstrap/execute.ts'],
+    ['front-ends/action/program.ts', 'front-ends/bootstrap/execute.ts'],
   ],
-  ['opens the saved state', /\bcreateStateStore\(/, ['bootstrap/compose.ts', 'rollout/state/state-store.ts']],
+  [
+    'opens the saved state',
+    /\bcreateStateStore\(/,
+    ['front-ends/bootstrap/compose.ts', 'adapters/state/state-store.ts'],
+  ],
   [
     'masks text',
     /\bsecrets\.hide\b/,
     [
-      ...['action/program.ts', 'bootstrap/execute.ts', 'bootstrap/exits.ts', 'bootstrap/read-history.ts'],
-      ...['cli/run-subcommand.ts', 'commands/dispatch.ts', 'config/secrets/masker.ts'],
+      'front-ends/action/program.ts',
+      'front-ends/bootstrap/execute.ts',
+      'front-ends/bootstrap/exits.ts',
+      'front-ends/bootstrap/read-history.ts',
+      'front-ends/cli/run-subcommand.ts',
+      'releases/commands/dispatch.ts',
+      'config/secrets/masker.ts',
     ],
   ],
 ];
 
 test.each(EXITS)('no new file %s', (_, pattern, files) => {
-  expect(codeByFile.flatMap(([file, code]) => (pattern.test(code) ? [file] : [])).sort()).toEqual(files);
+  expect(codeByFile.flatMap(([file, code]) => (pattern.test(code) ? [file] : [])).sort()).toEqual(files.toSorted());
 });
 
 test('masks the arguments of any function that an exit has', () => {

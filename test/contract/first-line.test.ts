@@ -17,7 +17,7 @@ const listTransitiveRuntimeImports = (file: string): ReadonlySet<string> => {
 };
 
 test('the action loads no library except `yaml` before its first log line', () => {
-  const libraries = [...listTransitiveRuntimeImports('src/action/start.ts')].filter(
+  const libraries = [...listTransitiveRuntimeImports('src/front-ends/action/start.ts')].filter(
     (name) => !/^(src\/|node:)/.test(name),
   );
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
-import { createObjectRef } from '../../src/kube/objects/objects.ts';
-import type { ManagingTool } from '../../src/kube/objects/owner.ts';
-import { routers } from '../../src/routers/index.ts';
-import { buildGitOpsIgnoreSnippet } from '../../src/rules/gitops/ignore-snippets.ts';
-import { buildThreeStepPlan } from '../unit/rollout/plan.ts';
+import { routers } from '../../src/adapters/routers/index.ts';
+import { createObjectRef } from '../../src/base/kube/objects/objects.ts';
+import type { ManagingTool } from '../../src/base/kube/objects/owner.ts';
+import { buildGitOpsIgnoreSnippet } from '../../src/preflight/rules/gitops/ignore-snippets.ts';
+import { buildThreeStepPlan } from '../unit/core/rollout/plan.ts';
 
 const PAGE = 'docs/guides/gitops.md';
 const ROUTE = createObjectRef(

@@ -5,10 +5,10 @@ import { renderAccountYaml } from '../../scripts/account.ts';
 import { findRouterDocs } from '../../scripts/doc-sections.ts';
 import { FILES_WITH_GENERATED_TABLES, regenerateTables } from '../../scripts/docs.ts';
 import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
+import { PRESET_NAMES } from '../../src/adapters/providers/presets/index.ts';
+import { routers } from '../../src/adapters/routers/index.ts';
+import { REASONS } from '../../src/base/model/reason.ts';
 import { METRIC_KEYS } from '../../src/config/inputs/config-file-shape.ts';
-import { REASONS } from '../../src/model/reason.ts';
-import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
-import { routers } from '../../src/routers/index.ts';
 
 const documents = listRepositoryFiles('*.md', 'docs/**/*.md');
 const troubleshooting = readRepositoryFile('docs/operate/troubleshooting.md');

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { findRouterDocs } from '../../scripts/doc-sections.ts';
 import { listImportSpecifiers, listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
+import { routeKinds, routers } from '../../src/adapters/routers/index.ts';
+import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/adapters/routers/unsupported.ts';
+import { getApiGroup } from '../../src/base/kube/objects/objects.ts';
+import { asRecord } from '../../src/base/util/shape.ts';
 import { readRouteInputEntries } from '../../src/config/release/routes.ts';
 import { createInputTree } from '../../src/config/text/tree.ts';
-import { getApiGroup } from '../../src/kube/objects/objects.ts';
-import { routeKinds, routers } from '../../src/routers/index.ts';
-import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
-import { asRecord } from '../../src/util/shape.ts';
 import { getCollectionPath, getQualifiedKindName } from '../e2e/harness/kinds.ts';
 import { UNOFFICIAL_CRDS } from '../e2e/schemas/index.ts';
 import { ALL_ROUTER_CASES } from '../e2e/suites/routers/cases/index.ts';
@@ -141,13 +141,13 @@ describe('every router', () => {
   });
 
   test.each(routers.map(({ name }) => name))('the %s router has a conformance test file', (name) => {
-    const specifiers = listRepositoryFiles('test/unit/routers/*.conformance.test.ts').flatMap((file) =>
+    const specifiers = listRepositoryFiles('test/unit/adapters/routers/*.conformance.test.ts').flatMap((file) =>
       listImportSpecifiers(readRepositoryFile(file)),
     );
 
     expect(
       specifiers
-        .filter((specifier) => specifier.startsWith('../../../src/routers/'))
+        .filter((specifier) => specifier.startsWith('../../../../src/adapters/routers/'))
         .map((specifier) => specifier.split('/').at(-1)),
     ).toContain(`${name}.ts`);
   });
@@ -155,7 +155,7 @@ describe('every router', () => {
   test.each(routers.map(({ name }) => name))(
     "the %s router's conformance test covers settings that need a single backend",
     (name) => {
-      const suites = listRepositoryFiles('test/unit/routers/*.conformance.test.ts').map(readRepositoryFile);
+      const suites = listRepositoryFiles('test/unit/adapters/routers/*.conformance.test.ts').map(readRepositoryFile);
 
       expect(suites.filter((text) => text.includes(`/${name}.ts'`) && text.includes('oneBackend'))).not.toEqual([]);
     },

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { CATALOGS_BY_HEADING } from '../../scripts/rules.ts';
 import { listRepositoryFiles, readRepositoryFile, stripSourceComments } from '../../scripts/sources.ts';
-import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
+import { RULE_CATALOG } from '../../src/base/findings/catalog/index.ts';
 import { listScenarioFiles, loadConfigTable, loadScenario } from '../scenarios/load.ts';
 
 const ruleIds = Object.values(CATALOGS_BY_HEADING).flatMap(Object.keys);
@@ -13,7 +13,7 @@ test('rule ids are kebab-case and unique across the catalogs', () => {
 });
 
 test('every pre-flight rule id is used in src/', () => {
-  const sources = listRepositoryFiles('src/**/*.ts').filter((file) => !file.startsWith('src/findings/catalog/'));
+  const sources = listRepositoryFiles('src/**/*.ts').filter((file) => !file.startsWith('src/base/findings/catalog/'));
   const code = sources.map((file) => stripSourceComments(readRepositoryFile(file))).join('\n');
 
   expect(ruleIds.filter((id) => !code.includes(`'${id}'`))).toEqual([]);

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { runAction } from '../../src/action/program.ts';
-import { startActionProcess } from '../../src/action/start.ts';
+import { runAction } from '../../src/front-ends/action/program.ts';
+import { startActionProcess } from '../../src/front-ends/action/start.ts';
 import { startVirtualTime } from '../sandbox/virtual/index.ts';
 import type { ScheduleResult } from './check-schedule.ts';
 import { runAndCheckSchedule } from './check-schedule.ts';

@@ -44,7 +44,7 @@ export const plantDefect = (defect: Defect): { readonly source: string; readonly
   }
   writeFileSync(join(folder, defect.file), applyDefect(readFileSync(join(ROOT, defect.file), 'utf8'), defect));
   return {
-    source: join(folder, 'src/action/program.ts'),
+    source: join(folder, 'src/front-ends/action/program.ts'),
     uproot: () => rmSync(folder, { recursive: true, force: true }),
   };
 };

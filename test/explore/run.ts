@@ -9,7 +9,7 @@ import type { Schedule } from './schedule.ts';
 import { shrinkSchedule } from './shrink.ts';
 import { type ExploreWorker, runOnWorkers } from './workers.ts';
 
-const PROGRAM_PATH = join(import.meta.dirname, '../../src/action/program.ts');
+const PROGRAM_PATH = join(import.meta.dirname, '../../src/front-ends/action/program.ts');
 /** The maximum number of releases that are run to shrink one schedule. */
 const MAX_SHRINK_ATTEMPTS = 40;
 const LOG_LINES = 25;

@@ -1,8 +1,8 @@
+import type { Program, ProgramResult, Tools } from '../../src/base/ports/application.ts';
+import type { Clock } from '../../src/base/ports/clock.ts';
+import type { Cluster } from '../../src/base/ports/cluster.ts';
 import { createSecretMasker } from '../../src/config/secrets/masker.ts';
-import type { Program, ProgramResult, Tools } from '../../src/ports/application.ts';
-import type { Clock } from '../../src/ports/clock.ts';
-import type { Cluster } from '../../src/ports/cluster.ts';
-import { type Application, createApplication } from '../../src/whole-release/application.ts';
+import { type Application, createApplication } from '../../src/releases/whole-release/application.ts';
 
 /**
  * Mocks the runner's programs, whose results come from `respond`. Every path is an empty file, and no folder has

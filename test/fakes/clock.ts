@@ -1,4 +1,4 @@
-import type { Clock } from '../../src/ports/clock.ts';
+import type { Clock } from '../../src/base/ports/clock.ts';
 
 export interface FakeClock extends Clock {
   /** Moves the clock forward without sleeping. */

@@ -1,6 +1,12 @@
-import type { KubeObject, ListRef, ObjectRef, WriteRequest } from '../../src/kube/objects/objects.ts';
-import { toCacheKey } from '../../src/kube/objects/objects.ts';
-import type { AccessReviewRequest, CallProblem, CallResult, Cluster, WatchEvent } from '../../src/ports/cluster.ts';
+import type { KubeObject, ListRef, ObjectRef, WriteRequest } from '../../src/base/kube/objects/objects.ts';
+import { toCacheKey } from '../../src/base/kube/objects/objects.ts';
+import type {
+  AccessReviewRequest,
+  CallProblem,
+  CallResult,
+  Cluster,
+  WatchEvent,
+} from '../../src/base/ports/cluster.ts';
 import { applyJsonPatchLikeApiServer } from './json-patch.ts';
 
 type Verb = 'read' | 'list' | 'watch' | WriteRequest['verb'];

@@ -1,5 +1,5 @@
-import type { Manifest } from '../../src/model/spec.ts';
-import type { Json } from '../../src/util/units.ts';
+import type { Manifest } from '../../src/base/model/spec.ts';
+import type { Json } from '../../src/base/util/units.ts';
 
 type JsonObject = { readonly [member: string]: Json };
 

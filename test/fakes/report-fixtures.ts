@@ -1,9 +1,9 @@
-import { createConfigFinding } from '../../src/findings/position.ts';
-import type { JournalEntry } from '../../src/model/journal.ts';
-import type { RunOutcome } from '../../src/model/outcome.ts';
-import type { Rollout } from '../../src/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../src/model/traffic.ts';
-import type { PodNote } from '../../src/ports/reporter.ts';
+import { createConfigFinding } from '../../src/base/findings/position.ts';
+import type { JournalEntry } from '../../src/base/model/journal.ts';
+import type { RunOutcome } from '../../src/base/model/outcome.ts';
+import type { Rollout } from '../../src/base/model/rollout.ts';
+import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import type { PodNote } from '../../src/base/ports/reporter.ts';
 import { FIRST_RELEASE_FIXTURES } from './first-release-fixtures.ts';
 import {
   buildErrorStepMetric,

@@ -1,4 +1,4 @@
-import type { RolloutPolicy } from '../../src/model/spec.ts';
+import type { RolloutPolicy } from '../../src/base/model/spec.ts';
 
 /** A rollout policy without approvers and without an `until` gate. */
 export const UNGATED_ROLLOUT_POLICY: RolloutPolicy = {

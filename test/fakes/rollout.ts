@@ -1,9 +1,9 @@
-import type { Plan } from '../../src/model/plan.ts';
-import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../src/model/traffic.ts';
-import { createInitialRollout } from '../../src/rollout/machine/start.ts';
-import { formatRate } from '../../src/util/format.ts';
-import type { VersionRole } from '../../src/util/units.ts';
+import type { Plan } from '../../src/base/model/plan.ts';
+import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/base/model/rollout.ts';
+import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import { formatRate } from '../../src/base/util/format.ts';
+import type { VersionRole } from '../../src/base/util/units.ts';
+import { createInitialRollout } from '../../src/core/rollout/machine/start.ts';
 import { UNGATED_ROLLOUT_POLICY } from './rollout-policy.ts';
 
 /** Converts a UTC time such as `10:02:05` to a timestamp on 2026-03-01, the date of all fixtures. */

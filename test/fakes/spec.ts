@@ -1,4 +1,4 @@
-import type { Spec } from '../../src/model/spec.ts';
+import type { Spec } from '../../src/base/model/spec.ts';
 import { UNGATED_ROLLOUT_POLICY } from './rollout-policy.ts';
 
 /** Builds the spec of a release with one image, one step and no metrics. */

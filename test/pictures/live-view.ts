@@ -1,6 +1,7 @@
 // Renders the CLI's live view of a saved rollout as HTML, in the colours of a dark terminal.
-import { renderRolloutView } from '../../src/cli/view.ts';
-import type { Rollout } from '../../src/model/rollout.ts';
+
+import type { Rollout } from '../../src/base/model/rollout.ts';
+import { renderRolloutView } from '../../src/front-ends/cli/view.ts';
 import { escapeForHtml } from '../e2e/receivers/chat.ts';
 
 const STYLE = `body { margin: 0; padding: 18px 20px; background: #0d1117; color: #e6edf3 }

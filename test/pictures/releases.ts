@@ -2,10 +2,10 @@
 // is its argument. It is a process of its own, because a browser cannot be driven in virtual time.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runAction } from '../../src/action/program.ts';
-import { startActionProcess } from '../../src/action/start.ts';
-import { rolloutSchema } from '../../src/model/rollout.ts';
-import { asRecord } from '../../src/util/shape.ts';
+import { rolloutSchema } from '../../src/base/model/rollout.ts';
+import { asRecord } from '../../src/base/util/shape.ts';
+import { runAction } from '../../src/front-ends/action/program.ts';
+import { startActionProcess } from '../../src/front-ends/action/start.ts';
 import { renderSlackThreadsHtml } from '../e2e/receivers/chat.ts';
 import {
   type DashboardAnnotation,

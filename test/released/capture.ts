@@ -4,11 +4,11 @@
 //    ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildGroupRelease, inGroupShop } from '../acceptance/group-shop.ts';
-import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/log-lines.ts';
-import { startShopRelease } from '../acceptance/rollout-control.ts';
-import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/shop.ts';
-import { inTeam } from '../acceptance/team.ts';
+import { buildGroupRelease, inGroupShop } from '../acceptance/harness/group-shop.ts';
+import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/harness/log-lines.ts';
+import { startShopRelease } from '../acceptance/harness/rollout-control.ts';
+import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/harness/shop.ts';
+import { inTeam } from '../acceptance/harness/team.ts';
 import { installApplication, type ReleaseMethod } from '../sandbox/application.ts';
 import { buildShopWithSearch } from '../sandbox/manifests.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';

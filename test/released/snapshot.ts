@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Shop } from '../acceptance/shop.ts';
+import type { Shop } from '../acceptance/harness/shop.ts';
 import type { KubeObject } from '../sandbox/cluster/objects.ts';
 
 /** The objects that a released version of the action left in a cluster, without those that controllers recreate. */

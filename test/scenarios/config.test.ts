@@ -1,6 +1,6 @@
 // Runs the table in config/, whose mistakes are rejected before the cluster is read. These tests have no cluster.
 import { expect, test } from 'vitest';
-import { type ReleaseRun, runActionWithoutCluster } from '../acceptance/shop.ts';
+import { type ReleaseRun, runActionWithoutCluster } from '../acceptance/harness/shop.ts';
 import { loadConfigTable, type ScenarioStep } from './load.ts';
 import { expectScenarioOutput, runScenarioStep } from './step.ts';
 

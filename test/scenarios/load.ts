@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
-import type { RuleId } from '../../src/findings/catalog/index.ts';
+import type { RuleId } from '../../src/base/findings/catalog/index.ts';
 import { AUDIT_CHECKS } from '../audit/index.ts';
 import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
 import { applySandboxMergePatch } from '../sandbox/cluster/patch.ts';

@@ -3,8 +3,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
-import type { ReleaseRun, Shop, StepInputs } from '../acceptance/shop.ts';
+import { RULE_CATALOG } from '../../src/base/findings/catalog/index.ts';
+import type { ReleaseRun, Shop, StepInputs } from '../acceptance/harness/shop.ts';
 import type { ScenarioStep } from './load.ts';
 import { writeScenarioRules } from './update-rules.ts';
 

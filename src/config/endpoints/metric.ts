@@ -1,9 +1,9 @@
-import type { MetricEndpoint } from '../../model/endpoint.ts';
-import { bindEndpointQueryPlaceholders, bindUrlPlaceholders } from '../../model/endpoint-placeholders.ts';
-import { type ConfiguredMetric, hasRelativeThreshold } from '../../model/metric-spec.ts';
-import { findPlaceholders, findUnclosedPlaceholders } from '../../model/placeholders.ts';
-import { PLACEHOLDERS } from '../../model/spec.ts';
-import { parseJsonPath } from '../../util/json-path.ts';
+import type { MetricEndpoint } from '../../base/model/endpoint.ts';
+import { bindEndpointQueryPlaceholders, bindUrlPlaceholders } from '../../base/model/endpoint-placeholders.ts';
+import { type ConfiguredMetric, hasRelativeThreshold } from '../../base/model/metric-spec.ts';
+import { findPlaceholders, findUnclosedPlaceholders } from '../../base/model/placeholders.ts';
+import { PLACEHOLDERS } from '../../base/model/spec.ts';
+import { parseJsonPath } from '../../base/util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import type { ConfigReporter } from '../text/reporter.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';

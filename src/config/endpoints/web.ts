@@ -1,6 +1,6 @@
-import { hasPathTraversal, isUnderWebBaseUrl, parseServiceAddress, type WebSpec } from '../../model/endpoint.ts';
-import type { ConfiguredMetric } from '../../model/metric-spec.ts';
-import type { SourcesSpec } from '../../model/providers-spec.ts';
+import { hasPathTraversal, isUnderWebBaseUrl, parseServiceAddress, type WebSpec } from '../../base/model/endpoint.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import type { SourcesSpec } from '../../base/model/providers-spec.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';

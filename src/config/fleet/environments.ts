@@ -1,4 +1,4 @@
-import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
+import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
 import {
   findMapEntry,
   type MapTree,

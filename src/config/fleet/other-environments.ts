@@ -1,5 +1,5 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
-import { type ConfigFinding, downgradeToWarning } from '../../findings/position.ts';
+import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { type ConfigFinding, downgradeToWarning } from '../../base/findings/position.ts';
 import { type ConfigFile, type ConfigFileResult, getRequestedEnvironment, parseConfigFile } from '../file.ts';
 import { type CommandChoice, isControlCommand } from '../inputs/commands.ts';
 import type { InputTexts } from '../inputs/inputs.ts';

@@ -1,5 +1,5 @@
 // Parses the config file's `services` key, which holds overrides for each Deployment of a monorepo.
-import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
+import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
 import { findObjectNameProblem } from '../text/names.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { findMapEntry, type MapTree, type SourcePosition, type Tree, type YamlMapEntry } from '../text/tree.ts';

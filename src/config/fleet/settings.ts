@@ -1,5 +1,5 @@
-import { CLUSTER_NAME_RULE, isClusterName, MAX_CLUSTERS } from '../../model/cluster-name.ts';
-import type { RunInfo } from '../../model/plan.ts';
+import { CLUSTER_NAME_RULE, isClusterName, MAX_CLUSTERS } from '../../base/model/cluster-name.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getScalarInput, locateInput, readBooleanInput, readTextInput } from '../reader/fields.ts';
 import { isDnsLabel, isDnsSubdomain } from '../text/names.ts';

@@ -1,6 +1,6 @@
-import { roundOffFloatError } from '../../promql/arithmetic.ts';
-import { parsePromql } from '../../promql/expression.ts';
-import { getOwnValue } from '../../util/shape.ts';
+import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
+import { parsePromql } from '../../base/promql/expression.ts';
+import { getOwnValue } from '../../base/util/shape.ts';
 import { getRatioOrPercentScale, parseCounterRatio } from '../metrics/counter-ratios.ts';
 import { normalisePromql } from '../metrics/normalise-query.ts';
 import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';

@@ -1,5 +1,5 @@
-import { ROLLOUT_COMMANDS } from '../../model/command.ts';
-import type { ControlSpec, Spec } from '../../model/spec.ts';
+import { ROLLOUT_COMMANDS } from '../../base/model/command.ts';
+import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 
 /** The values of the `command` input, in documentation order. */
 export const COMMANDS = [

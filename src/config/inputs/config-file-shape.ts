@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
+import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
 import { buildOverridesSchemas } from '../fleet/schema.ts';
 import { describeMissingDurationUnit } from '../text/durations.ts';
 import {

@@ -1,4 +1,4 @@
-import { DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
+import { DEFAULT_WEIGHTS } from '../../base/model/default-weights.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputGroup } from './input-definition.ts';
 import { LOAD_INPUTS } from './load-inputs.ts';

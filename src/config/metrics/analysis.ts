@@ -1,5 +1,5 @@
-import { UPPER_BOUND_MULTIPLES } from '../../analysis/comparison/evidence.ts';
-import type { AnalysisSpec } from '../../model/spec.ts';
+import type { AnalysisSpec } from '../../base/model/spec.ts';
+import { UPPER_BOUND_MULTIPLES } from '../../core/analysis/comparison/evidence.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import {
   type ConfigReader,

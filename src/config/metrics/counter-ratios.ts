@@ -1,13 +1,13 @@
-import { evaluateConstantExpression, roundOffFloatError, toLinearForm } from '../../promql/arithmetic.ts';
+import { evaluateConstantExpression, roundOffFloatError, toLinearForm } from '../../base/promql/arithmetic.ts';
 import {
   type Expression,
   isBinaryOperation,
   isFunctionCall,
   type SelectorExpression,
-} from '../../promql/expression.ts';
-import type { LabelMatcher } from '../../promql/matcher.ts';
-import { COUNTER_FUNCTIONS } from '../../promql/ranges.ts';
-import { classifyStatusMatcher, type ResponseOutcome } from '../../promql/statuses.ts';
+} from '../../base/promql/expression.ts';
+import type { LabelMatcher } from '../../base/promql/matcher.ts';
+import { COUNTER_FUNCTIONS } from '../../base/promql/ranges.ts';
+import { classifyStatusMatcher, type ResponseOutcome } from '../../base/promql/statuses.ts';
 
 /** A query that provably divides a subset of a counter's series by all of them, such as an error rate. */
 export interface CounterRatio {

@@ -1,6 +1,6 @@
-import { LOGS_PRESET } from '../../model/logs.ts';
-import type { ConfiguredMetric } from '../../model/metric-spec.ts';
-import type { AnalysisSpec } from '../../model/spec.ts';
+import { LOGS_PRESET } from '../../base/model/logs.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import type { AnalysisSpec } from '../../base/model/spec.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 

@@ -1,7 +1,7 @@
 // Warns about `every` and `failure-limit` values that do not fit the length of the steps.
 
-import type { ConfiguredMetric } from '../../model/metric-spec.ts';
-import type { Ms } from '../../util/units.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import type { Ms } from '../../base/util/units.ts';
 import { formatDurationInput } from '../text/durations.ts';
 import type { ConfigReporter, ReportWarning } from '../text/reporter.ts';
 import { quoteUserValue } from '../text/words.ts';

@@ -1,6 +1,6 @@
-import type { ConfiguredMetric } from '../../model/metric-spec.ts';
-import type { ProviderKind } from '../../model/provider-kind.ts';
-import { SIGNALS } from '../../model/signals.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import type { ProviderKind } from '../../base/model/provider-kind.ts';
+import { SIGNALS } from '../../base/model/signals.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { hasMisspeltKey } from '../reader/entry-keys.ts';
 import type { ReportError } from '../text/reporter.ts';

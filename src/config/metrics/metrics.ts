@@ -1,9 +1,9 @@
 // Parses the entries of the `metrics` input.
 
-import { LOGS_PRESET } from '../../model/logs.ts';
-import type { ConfiguredMetric, CountedSpec } from '../../model/metric-spec.ts';
-import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
-import { SIGNALS } from '../../model/signals.ts';
+import { LOGS_PRESET } from '../../base/model/logs.ts';
+import type { ConfiguredMetric, CountedSpec } from '../../base/model/metric-spec.ts';
+import { PODS_METRIC_NAME } from '../../base/model/pod-health.ts';
+import { SIGNALS } from '../../base/model/signals.ts';
 import {
   attachMetricEndpoint,
   copyExternalKeyToQuery,

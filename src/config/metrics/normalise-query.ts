@@ -1,4 +1,4 @@
-import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../promql/tree.ts';
+import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../base/promql/tree.ts';
 import type { MetricFields } from './metric-fields.ts';
 import { findPromqlProblems, findSingleSelectorText, MAX_QUERY_LENGTH, type PromqlUse } from './syntax.ts';
 

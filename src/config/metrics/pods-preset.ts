@@ -1,6 +1,6 @@
-import type { ConfiguredMetric } from '../../model/metric-spec.ts';
-import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
-import type { AnalysisSpec } from '../../model/spec.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import { PODS_METRIC_NAME } from '../../base/model/pod-health.ts';
+import type { AnalysisSpec } from '../../base/model/spec.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 

@@ -1,9 +1,9 @@
 // Finds valid queries that cannot detect a bad version. A mistake that is certain from the query's text is an error. A
 // suspected mistake is a warning, and becomes an error only if stable's data confirms it.
 
-import type { RuleId } from '../../findings/catalog/index.ts';
-import type { ConfiguredMetric, StableCheck } from '../../model/metric-spec.ts';
-import { listExpressionSelectors, parsePromql } from '../../promql/expression.ts';
+import type { RuleId } from '../../base/findings/catalog/index.ts';
+import type { ConfiguredMetric, StableCheck } from '../../base/model/metric-spec.ts';
+import { listExpressionSelectors, parsePromql } from '../../base/promql/expression.ts';
 import type { ConfigReporter, ReportWarning } from '../text/reporter.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';

@@ -1,7 +1,7 @@
 // Finds label matchers and aggregations that are valid PromQL, but match nothing or hide a bad version.
 
-import type { RuleId } from '../../findings/catalog/index.ts';
-import { findPlaceholders } from '../../model/placeholders.ts';
+import type { RuleId } from '../../base/findings/catalog/index.ts';
+import { findPlaceholders } from '../../base/model/placeholders.ts';
 import {
   type Expression,
   isBinaryOperation,
@@ -10,9 +10,9 @@ import {
   listSubexpressions,
   parsePromql,
   type SelectorExpression,
-} from '../../promql/expression.ts';
-import type { LabelMatcher } from '../../promql/matcher.ts';
-import { suggestRegexMatcher } from '../../promql/statuses.ts';
+} from '../../base/promql/expression.ts';
+import type { LabelMatcher } from '../../base/promql/matcher.ts';
+import { suggestRegexMatcher } from '../../base/promql/statuses.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 export interface QuerySemanticProblem {

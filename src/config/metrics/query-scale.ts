@@ -5,7 +5,7 @@ import {
   findFilteredOperand,
   roundOffFloatError,
   toLinearForm,
-} from '../../promql/arithmetic.ts';
+} from '../../base/promql/arithmetic.ts';
 import {
   type Expression,
   isBinaryOperation,
@@ -13,7 +13,7 @@ import {
   listExpressionSelectors,
   listSubexpressions,
   parsePromql,
-} from '../../promql/expression.ts';
+} from '../../base/promql/expression.ts';
 
 export type UnitDimension = 'ratio' | 'time' | 'bytes' | 'cores';
 

@@ -1,15 +1,15 @@
 // Finds the errors in a user's PromQL that can be detected without querying a metrics provider.
 
-import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder } from '../../model/placeholders.ts';
-import { PLACEHOLDERS } from '../../model/spec.ts';
-import { parsePromql, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
-import { unquotePromqlString } from '../../promql/matcher.ts';
+import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder } from '../../base/model/placeholders.ts';
+import { PLACEHOLDERS } from '../../base/model/spec.ts';
+import { parsePromql, VERSION_PLACEHOLDERS } from '../../base/promql/expression.ts';
+import { unquotePromqlString } from '../../base/promql/matcher.ts';
 import {
   listChildSyntaxNodes,
   listSyntaxNodes,
   parseTreeWithPlaceholders,
   type SyntaxNode,
-} from '../../promql/tree.ts';
+} from '../../base/promql/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 
 const STRING_OR_COMMENT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/gs;

@@ -1,5 +1,5 @@
-import type { MeasuredSpec, StableCheck } from '../../model/metric-spec.ts';
-import { roundOffFloatError } from '../../promql/arithmetic.ts';
+import type { MeasuredSpec, StableCheck } from '../../base/model/metric-spec.ts';
+import { roundOffFloatError } from '../../base/promql/arithmetic.ts';
 import {
   getScalarText,
   inferQueryUnit,

@@ -1,8 +1,8 @@
 // Reads a metric's thresholds: `min`, `max`, `max-increase`, `max-decrease`, `ceiling`, `floor` and `slo`.
 
-import type { CountedSpec, MeasuredSpec } from '../../model/metric-spec.ts';
-import { evaluateConstantExpression } from '../../promql/arithmetic.ts';
-import { isBinaryOperation, parsePromql } from '../../promql/expression.ts';
+import type { CountedSpec, MeasuredSpec } from '../../base/model/metric-spec.ts';
+import { evaluateConstantExpression } from '../../base/promql/arithmetic.ts';
+import { isBinaryOperation, parsePromql } from '../../base/promql/expression.ts';
 import { parseDuration } from '../text/durations.ts';
 import {
   computeMaxBurnRate,

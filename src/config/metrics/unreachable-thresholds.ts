@@ -1,8 +1,8 @@
 // Finds `min` and `max` thresholds that no version could pass, or that none could fail.
 
-import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../model/metric-spec.ts';
-import { evaluateConstantExpression, roundOffFloatError } from '../../promql/arithmetic.ts';
-import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../promql/expression.ts';
+import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../base/model/metric-spec.ts';
+import { evaluateConstantExpression, roundOffFloatError } from '../../base/promql/arithmetic.ts';
+import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../base/promql/expression.ts';
 import { findUnitByName } from '../hints/numbers.ts';
 import { quoteUserValue } from '../text/words.ts';
 import {

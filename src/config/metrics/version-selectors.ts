@@ -1,7 +1,7 @@
 // Finds queries that miss the canary, because they select by the Deployment's name or look too far back.
 
-import type { ConfiguredMetric, StableCheck } from '../../model/metric-spec.ts';
-import { findPlaceholders } from '../../model/placeholders.ts';
+import type { ConfiguredMetric, StableCheck } from '../../base/model/metric-spec.ts';
+import { findPlaceholders } from '../../base/model/placeholders.ts';
 import {
   type Expression,
   isBinaryOperation,
@@ -9,8 +9,8 @@ import {
   listExpressionSelectors,
   listSubexpressions,
   parsePromql,
-} from '../../promql/expression.ts';
-import type { LabelMatcher } from '../../promql/matcher.ts';
+} from '../../base/promql/expression.ts';
+import type { LabelMatcher } from '../../base/promql/matcher.ts';
 import type { ConfigReporter } from '../text/reporter.ts';
 import { quoteUserValue } from '../text/words.ts';
 import { getMetricQueries } from './query-checks.ts';

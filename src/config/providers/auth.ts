@@ -1,5 +1,5 @@
-import type { AuthSpec, Cloud } from '../../model/auth-spec.ts';
-import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
+import type { AuthSpec, Cloud } from '../../base/model/auth-spec.ts';
+import { getAwsEndpointDomains } from '../../base/util/aws-partitions.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { isCredentialName } from '../text/credentials.ts';

@@ -1,6 +1,6 @@
 // Checks that every metric has a source that can provide it, and that every scrape endpoint has a metric.
 
-import { buildWholeInputPosition } from '../../findings/position.ts';
+import { buildWholeInputPosition } from '../../base/findings/position.ts';
 import { isEndpointMetric } from '../endpoints/metric.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';

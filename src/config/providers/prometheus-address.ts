@@ -1,5 +1,5 @@
-import type { PrometheusSpec } from '../../model/providers-spec.ts';
-import { decodePercentEncoding } from '../../util/percent-encoding.ts';
+import type { PrometheusSpec } from '../../base/model/providers-spec.ts';
+import { decodePercentEncoding } from '../../base/util/percent-encoding.ts';
 import { isCredentialName } from '../text/credentials.ts';
 import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';
 import type { ReportError } from '../text/reporter.ts';

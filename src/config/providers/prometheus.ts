@@ -1,4 +1,4 @@
-import type { PrometheusSpec } from '../../model/providers-spec.ts';
+import type { PrometheusSpec } from '../../base/model/providers-spec.ts';
 import { type ConfigReader, getScalarInput, getValidInput } from '../reader/fields.ts';
 import { PEM_CERTIFICATE } from '../text/credentials.ts';
 import type { ReportError } from '../text/reporter.ts';

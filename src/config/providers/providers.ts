@@ -1,6 +1,6 @@
-import type { RuleId } from '../../findings/catalog/index.ts';
-import type { SourcesSpec } from '../../model/providers-spec.ts';
-import type { Result } from '../../util/units.ts';
+import type { RuleId } from '../../base/findings/catalog/index.ts';
+import type { SourcesSpec } from '../../base/model/providers-spec.ts';
+import type { Result } from '../../base/util/units.ts';
 import { readWebMetricsInputs } from '../endpoints/web.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getScalarInput, getValidInput, locateInput, readTextInput } from '../reader/fields.ts';

@@ -1,5 +1,5 @@
-import type { RouterScrapeSpec, ScrapeSpec } from '../../model/providers-spec.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+import type { RouterScrapeSpec, ScrapeSpec } from '../../base/model/providers-spec.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
 import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 

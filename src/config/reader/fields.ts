@@ -1,8 +1,8 @@
-import { buildWholeInputPosition } from '../../findings/position.ts';
-import type { FindConversions } from '../../kube/manifests/read.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
-import { getOwnValue } from '../../util/shape.ts';
-import type { Ms } from '../../util/units.ts';
+import { buildWholeInputPosition } from '../../base/findings/position.ts';
+import type { FindConversions } from '../../base/kube/manifests/read.ts';
+import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import { getOwnValue } from '../../base/util/shape.ts';
+import type { Ms } from '../../base/util/units.ts';
 import { getInputDefinition, type InputChoice, type InputName, type InputNameWith } from '../inputs/inputs.ts';
 import { MAX_DURATION_MS, MS_PER_SECOND, parseDuration, parseDurationConstant } from '../text/durations.ts';
 import type { WorkspaceFileResult } from '../text/path.ts';

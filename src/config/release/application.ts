@@ -1,7 +1,7 @@
 // Reads `helm`, `apply`, `followers`, `migrations` and `prune`, and rejects the inputs that conflict with them.
 
-import type { ApplicationSpec } from '../../model/application.ts';
-import type { Spec, Until } from '../../model/spec.ts';
+import type { ApplicationSpec } from '../../base/model/application.ts';
+import type { Spec, Until } from '../../base/model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getValidInput, readTextInput, rejectInputIfSet } from '../reader/fields.ts';
 import { readNonDeploymentKind } from '../reader/object-names.ts';

@@ -1,6 +1,6 @@
 // Reads the JSON outputs of image build actions, which users pass directly as `image`.
 
-import { asArray, asRecord, asString, isRecord } from '../../util/shape.ts';
+import { asArray, asRecord, asString, isRecord } from '../../base/util/shape.ts';
 
 /**
  * Extracts images from the JSON that build tools print, as `IMAGE` or `CONTAINER=IMAGE`. Returns null if it has none.

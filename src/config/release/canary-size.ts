@@ -1,6 +1,6 @@
 // Reads `canary-replicas` and `min-canary-replicas`, which set the number of canary pods independently of the weight.
 
-import type { Spec } from '../../model/spec.ts';
+import type { Spec } from '../../base/model/spec.ts';
 import { type ConfigReader, locateInput, readCountInput } from '../reader/fields.ts';
 import { readNonDeploymentKind } from '../reader/object-names.ts';
 

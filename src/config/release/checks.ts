@@ -1,7 +1,7 @@
-import type { JobCheck, SmokeCheck, WorkflowCheck } from '../../model/checks.ts';
-import type { Spec } from '../../model/spec.ts';
-import { isSafePodProxyPath } from '../../util/pod-path.ts';
-import type { Json, Ms } from '../../util/units.ts';
+import type { JobCheck, SmokeCheck, WorkflowCheck } from '../../base/model/checks.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { isSafePodProxyPath } from '../../base/util/pod-path.ts';
+import type { Json, Ms } from '../../base/util/units.ts';
 import { CHECK_KEYS } from '../inputs/config-file-shape.ts';
 import { hasMisspeltKey, reportUnknownKeys } from '../reader/entry-keys.ts';
 import { type ConfigReader, getScalarField, getValidInput } from '../reader/fields.ts';

@@ -1,7 +1,7 @@
 // Reads `allow`, `copy` and `promote-at`.
 
-import { type ClusterOptionsSpec, COPIED_KINDS, type CopiedKind } from '../../model/spec.ts';
-import { getOwnValue } from '../../util/shape.ts';
+import { type ClusterOptionsSpec, COPIED_KINDS, type CopiedKind } from '../../base/model/spec.ts';
+import { getOwnValue } from '../../base/util/shape.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getValidInput, readInputAsOneOf } from '../reader/fields.ts';
 import { splitOnCommasAndLines, type TextPart } from '../text/tree.ts';

@@ -1,11 +1,11 @@
 // Reads `preview`, `match` and `mirror`, which send requests to the canary regardless of its weight.
 
-import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../model/cohort-text.ts';
-import { findHeaderPatternExample, type HeaderPattern } from '../../model/header-pattern.ts';
-import type { Spec, StepSpec } from '../../model/spec.ts';
-import type { Cohort } from '../../model/traffic.ts';
-import type { BasisPoints } from '../../util/units.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../base/model/cohort-text.ts';
+import { findHeaderPatternExample, type HeaderPattern } from '../../base/model/header-pattern.ts';
+import type { Spec, StepSpec } from '../../base/model/spec.ts';
+import type { Cohort } from '../../base/model/traffic.ts';
+import type { BasisPoints } from '../../base/util/units.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
 import { type ConfigReader, getValidInput, locateInput, readOptionalDurationInput } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 

@@ -1,8 +1,8 @@
 // Checks the inputs of a release for conflicts with each other. Each input has already been parsed on its own.
 
-import type { ConfiguredMetric } from '../../model/metric-spec.ts';
-import type { SourcesSpec } from '../../model/providers-spec.ts';
-import { ALL_TRAFFIC } from '../../util/units.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import type { SourcesSpec } from '../../base/model/providers-spec.ts';
+import { ALL_TRAFFIC } from '../../base/util/units.ts';
 import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/measurement-timing.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';

@@ -1,9 +1,9 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
 
-import { createFinding } from '../../findings/finding.ts';
-import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
-import type { FollowedControlSpec } from '../../model/external-spec.ts';
-import type { Spec } from '../../model/spec.ts';
+import { createFinding } from '../../base/findings/finding.ts';
+import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
+import type { FollowedControlSpec } from '../../base/model/external-spec.ts';
+import type { Spec } from '../../base/model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, readChoiceInput } from '../reader/fields.ts';
 import { isDeploymentInputAnArgoRollout } from '../reader/object-names.ts';

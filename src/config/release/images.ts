@@ -1,5 +1,5 @@
-import { getImageRepository, normalizeImageName } from '../../kube/objects/image-name.ts';
-import type { ImageChange } from '../../model/spec.ts';
+import { getImageRepository, normalizeImageName } from '../../base/kube/objects/image-name.ts';
+import type { ImageChange } from '../../base/model/spec.ts';
 import {
   findImageProblem,
   findImageWarning,

@@ -1,8 +1,8 @@
 // Reads and validates the manifest of a Job in `checks`.
 
-import { JOB_PLACEHOLDERS } from '../../model/checks.ts';
-import { asArray, asRecord } from '../../util/shape.ts';
-import type { Json } from '../../util/units.ts';
+import { JOB_PLACEHOLDERS } from '../../base/model/checks.ts';
+import { asArray, asRecord } from '../../base/util/shape.ts';
+import type { Json } from '../../base/util/units.ts';
 import type { ConfigReader } from '../reader/fields.ts';
 import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
 import { createInputTree, type SourcePosition } from '../text/tree.ts';

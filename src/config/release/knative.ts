@@ -1,6 +1,6 @@
 // Sets the route of a Knative Service, and rejects the inputs that need a Deployment.
 
-import type { RouteChoice, Spec } from '../../model/spec.ts';
+import type { RouteChoice, Spec } from '../../base/model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
 import { type ConfigReader, locateInput, rejectInputIfSet } from '../reader/fields.ts';

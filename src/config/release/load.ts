@@ -9,9 +9,9 @@ import {
   MAX_LOAD_RATE,
   MAX_LOAD_REQUESTS,
   sumRequestRates,
-} from '../../model/load.ts';
-import type { Spec } from '../../model/spec.ts';
-import { isSafePodProxyPath } from '../../util/pod-path.ts';
+} from '../../base/model/load.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { isSafePodProxyPath } from '../../base/util/pod-path.ts';
 import { LOAD_KEYS } from '../inputs/config-file-shape.ts';
 import { API_SERVER_CONSUMED_HEADER } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';

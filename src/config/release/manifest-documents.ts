@@ -1,16 +1,16 @@
 // Parses the Kubernetes objects in `manifest` and in Job files, with the position of each field and with advice for
 // common mistakes.
-import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
-import { type DocumentPath, listDocumentObjects } from '../../kube/manifests/lists.ts';
+import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
+import { type DocumentPath, listDocumentObjects } from '../../base/kube/manifests/lists.ts';
 import {
   type Conversions,
   type Location,
   type ManifestDocument,
   type ManifestParseError,
   readManifestDocuments,
-} from '../../kube/manifests/read.ts';
-import { asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+} from '../../base/kube/manifests/read.ts';
+import { asRecord, asString, isRecord, type UnknownRecord } from '../../base/util/shape.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
 import type { ConfigReader } from '../reader/fields.ts';
 import { explainHtmlPage, type SourcePosition } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';

@@ -1,7 +1,7 @@
 // Reads the file that `manifest` names, and explains a path that is not one file in the workspace.
 
-import type { KubeObject } from '../../kube/objects/objects.ts';
-import { formatNameList } from '../../util/name-suggestions.ts';
+import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import { formatNameList } from '../../base/util/name-suggestions.ts';
 import { type ConfigReader, getValidInput } from '../reader/fields.ts';
 import { describeMissingFile, findContentInsteadOfPathProblem, findWorkspacePathProblem } from '../text/path.ts';
 import { quoteUserValue } from '../text/words.ts';

@@ -1,12 +1,12 @@
 // Finds the Deployment to release among the objects of `manifest`, or explains why there is none.
 
-import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
-import { getImageRepository } from '../../kube/objects/image-name.ts';
-import { getApiGroup } from '../../kube/objects/objects.ts';
-import { findNonDeploymentWorkloadKind, formatNotDeploymentMessage } from '../../kube/objects/other-workloads.ts';
-import type { ImageChange } from '../../model/spec.ts';
-import { asArray, asRecord, asString, isRecord } from '../../util/shape.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
+import { getImageRepository } from '../../base/kube/objects/image-name.ts';
+import { getApiGroup } from '../../base/kube/objects/objects.ts';
+import { findNonDeploymentWorkloadKind, formatNotDeploymentMessage } from '../../base/kube/objects/other-workloads.ts';
+import type { ImageChange } from '../../base/model/spec.ts';
+import { asArray, asRecord, asString, isRecord } from '../../base/util/shape.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
 import type { ConfigReader } from '../reader/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
 import type { SourcePosition } from '../text/tree.ts';

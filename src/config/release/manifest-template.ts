@@ -1,14 +1,14 @@
-import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
-import { getImageRepository } from '../../kube/objects/image-name.ts';
+import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
+import { getImageRepository } from '../../base/kube/objects/image-name.ts';
 import {
   CONTAINER_FIELDS,
   POD_FIELDS_BY_PARENT,
   POD_METADATA_FIELDS,
   POD_SPEC_FIELDS,
-} from '../../kube/objects/pod-fields.ts';
-import type { ImageChange } from '../../model/spec.ts';
-import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
-import type { Json } from '../../util/units.ts';
+} from '../../base/kube/objects/pod-fields.ts';
+import type { ImageChange } from '../../base/model/spec.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../base/util/shape.ts';
+import type { Json } from '../../base/util/units.ts';
 import { findImageProblem } from '../hints/image.ts';
 import type { SourcePosition } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';

@@ -1,6 +1,6 @@
 // Warns about placeholders and suspect images in the pod template of `manifest`.
 
-import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../base/util/shape.ts';
 import { findImageWarning } from '../hints/image.ts';
 import type { RuleWarning } from '../text/reporter.ts';
 import { quoteUserValue } from '../text/words.ts';

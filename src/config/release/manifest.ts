@@ -1,8 +1,8 @@
 // Builds the part of the spec that comes from the `manifest` input.
 
-import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
-import type { Manifest, ManifestObject } from '../../model/spec.ts';
-import { asRecord, asString } from '../../util/shape.ts';
+import { getManifestPodTemplate } from '../../base/kube/objects/manifest.ts';
+import type { Manifest, ManifestObject } from '../../base/model/spec.ts';
+import { asRecord, asString } from '../../base/util/shape.ts';
 import type { ConfigReader } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { LocatedManifestObject } from './manifest-documents.ts';

@@ -1,7 +1,7 @@
 // Reads the inputs for pauses, approvals, cancellation and the rollout lock.
 
-import type { RolloutPolicy, Spec, StepSpec, Until } from '../../model/spec.ts';
-import type { BasisPoints, Ms } from '../../util/units.ts';
+import type { RolloutPolicy, Spec, StepSpec, Until } from '../../base/model/spec.ts';
+import type { BasisPoints, Ms } from '../../base/util/units.ts';
 import {
   type ConfigReader,
   getValidInput,

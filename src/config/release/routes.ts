@@ -1,8 +1,8 @@
-import { CROSS_NAMESPACE_GROUPS } from '../../kube/objects/cross-namespace.ts';
-import type { ProviderKind } from '../../model/provider-kind.ts';
-import type { RouteChoice } from '../../model/spec.ts';
-import { getOwnValue } from '../../util/shape.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+import { CROSS_NAMESPACE_GROUPS } from '../../base/kube/objects/cross-namespace.ts';
+import type { ProviderKind } from '../../base/model/provider-kind.ts';
+import type { RouteChoice } from '../../base/model/spec.ts';
+import { getOwnValue } from '../../base/util/shape.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
 import { findObjectNameProblem } from '../text/names.ts';
 import type { ReportError } from '../text/reporter.ts';
 import { splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';

@@ -1,7 +1,7 @@
 // Implements `skip-analysis`, which shifts traffic to the new version in one step as soon as its pods are ready.
 
-import type { StepSpec } from '../../model/spec.ts';
-import { ALL_TRAFFIC } from '../../util/units.ts';
+import type { StepSpec } from '../../base/model/spec.ts';
+import { ALL_TRAFFIC } from '../../base/util/units.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, readTextInput } from '../reader/fields.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';

@@ -1,6 +1,6 @@
-import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
-import type { RouteChoice, Spec, StepSpec } from '../../model/spec.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
+import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../base/model/default-weights.ts';
+import type { RouteChoice, Spec, StepSpec } from '../../base/model/spec.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../base/util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
 import { DEFAULT_BLUE_GREEN_PERCENTAGE, getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import { reportUnknownKeys } from '../reader/entry-keys.ts';

@@ -1,4 +1,4 @@
-import type { WatchdogSpec } from '../../model/spec.ts';
+import type { WatchdogSpec } from '../../base/model/spec.ts';
 import { findImageProblem } from '../hints/image.ts';
 import {
   type ConfigReader,

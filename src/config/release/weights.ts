@@ -1,6 +1,6 @@
 // Parses and formats traffic weights, as written in `weights`, `steps` and `until`.
 
-import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../../util/units.ts';
+import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../../base/util/units.ts';
 import type { ReportError } from '../text/reporter.ts';
 import type { TextPart } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';

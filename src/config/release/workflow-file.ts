@@ -1,4 +1,4 @@
-import type { WorkflowFile } from '../../model/checks.ts';
+import type { WorkflowFile } from '../../base/model/checks.ts';
 import { findMapEntry, type MapTree, parseYaml, type Tree } from '../text/tree.ts';
 
 /**

@@ -1,5 +1,5 @@
 // A set of secret values, which finds them in a text even if they were escaped, split or cut.
-import { MASK } from '../../util/redact.ts';
+import { MASK } from '../../base/util/redact.ts';
 
 export interface KnownValues {
   add(value: string): void;

@@ -1,7 +1,7 @@
-// Collects the values of a run that may be secret. `bootstrap/exits.ts` hides them where text leaves the program.
-import type { KubeObject } from '../../kube/objects/objects.ts';
-import { mapTextFields } from '../../model/text-fields.ts';
-import { asRecord, isRecord } from '../../util/shape.ts';
+// Collects the values of a run that may be secret. `front-ends/bootstrap/exits.ts` hides them where text leaves the program.
+import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import { mapTextFields } from '../../base/model/text-fields.ts';
+import { asRecord, isRecord } from '../../base/util/shape.ts';
 import { findCredentialsInText, findRandomLookingStrings, isCredentialName } from '../text/credentials.ts';
 import { createKnownValues, isOrdinaryWord, listMixedRuns } from './known-values.ts';
 import {

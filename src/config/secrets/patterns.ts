@@ -1,5 +1,5 @@
 // Hides the secrets whose values the action does not know, by their label or their format.
-import { MASK } from '../../util/redact.ts';
+import { MASK } from '../../base/util/redact.ts';
 import {
   findCredentialsAfterEqualsSign,
   findCredentialsInText,

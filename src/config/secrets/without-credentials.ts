@@ -1,6 +1,6 @@
-import type { Finding } from '../../findings/finding.ts';
-import type { ConfigFinding } from '../../findings/position.ts';
-import { createSecretFragmentRedactor } from '../../util/redact.ts';
+import type { Finding } from '../../base/findings/finding.ts';
+import type { ConfigFinding } from '../../base/findings/position.ts';
+import { createSecretFragmentRedactor } from '../../base/util/redact.ts';
 import { findCredentialsInText, findRandomLookingStrings } from '../text/credentials.ts';
 import { listInputSecrets, selectSecretsForSubstringMasking } from './secrets.ts';
 

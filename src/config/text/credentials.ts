@@ -1,4 +1,4 @@
-import { decodePercentEncoding } from '../../util/percent-encoding.ts';
+import { decodePercentEncoding } from '../../base/util/percent-encoding.ts';
 
 const CREDENTIAL_NAME =
   /authorization|cookie|token|key|secret|passw|passphrase|pwd|credential|signature|^(?:auth|pass|sig)$/i;

@@ -1,4 +1,4 @@
-import { type Ms, ok, problem, type Result } from '../../util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { quoteUserValue } from './words.ts';
 
 export const MS_PER_SECOND = 1_000;

@@ -1,6 +1,6 @@
 // The functions with which the parsers report errors and warnings.
 
-import type { RuleId } from '../../findings/catalog/index.ts';
+import type { RuleId } from '../../base/findings/catalog/index.ts';
 import type { SourcePosition } from './tree.ts';
 
 /**

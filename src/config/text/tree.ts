@@ -11,9 +11,9 @@ import {
   Scalar,
   type YAMLError,
 } from 'yaml';
-import type { Position } from '../../findings/finding.ts';
-import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
-import { explainCommonYamlMistake } from '../../kube/manifests/syntax-errors.ts';
+import type { Position } from '../../base/findings/finding.ts';
+import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
+import { explainCommonYamlMistake } from '../../base/kube/manifests/syntax-errors.ts';
 import { stripSurroundingQuotes } from './quotes.ts';
 import { appendKeyPath, quoteUserValue } from './words.ts';
 

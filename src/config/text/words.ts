@@ -1,4 +1,4 @@
-import { findClosestName } from '../../util/name-suggestions.ts';
+import { findClosestName } from '../../base/util/name-suggestions.ts';
 
 export { findClosestName };
 

@@ -1,16 +1,16 @@
-import type { RuleId } from '../../findings/catalog/index.ts';
-import type { ConfiguredMetric } from '../../model/metric-spec.ts';
-import { findPlaceholders } from '../../model/placeholders.ts';
-import { batchProviderQueries, type ProviderKind, type ProviderQuery } from '../../model/provider-kind.ts';
-import type { ProviderSpec } from '../../model/providers-spec.ts';
+import type { RuleId } from '../../base/findings/catalog/index.ts';
+import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
+import { findPlaceholders } from '../../base/model/placeholders.ts';
+import { batchProviderQueries, type ProviderKind, type ProviderQuery } from '../../base/model/provider-kind.ts';
+import type { ProviderSpec } from '../../base/model/providers-spec.ts';
 import {
   findPlaceholderError,
   findPlaceholderWarning,
   findQueryPlaceholders,
   findUnclosedQueryPlaceholders,
   TARGET_GROUP_PLACEHOLDER,
-} from '../../model/query-language.ts';
-import { PLACEHOLDERS } from '../../model/spec.ts';
+} from '../../base/model/query-language.ts';
+import { PLACEHOLDERS } from '../../base/model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
 import type { ReportWarning, RuleWarning } from '../text/reporter.ts';

@@ -1,8 +1,8 @@
 // Reads `store-settings`, whose valid names depend on the metrics provider.
 
-import type { ProviderKind } from '../../model/provider-kind.ts';
-import type { ProviderSpec } from '../../model/providers-spec.ts';
-import type { Ms } from '../../util/units.ts';
+import type { ProviderKind } from '../../base/model/provider-kind.ts';
+import type { ProviderSpec } from '../../base/model/providers-spec.ts';
+import type { Ms } from '../../base/util/units.ts';
 import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { formatDurationInput, MS_PER_HOUR, MS_PER_MINUTE, parseDuration } from '../text/durations.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';

@@ -1,5 +1,5 @@
-import type { ProviderKind, ProviderSettings } from '../../model/provider-kind.ts';
-import type { PrometheusSpec, ProviderSpec } from '../../model/providers-spec.ts';
+import type { ProviderKind, ProviderSettings } from '../../base/model/provider-kind.ts';
+import type { PrometheusSpec, ProviderSpec } from '../../base/model/providers-spec.ts';
 import { type InputName, VENDOR_INPUTS } from '../inputs/inputs.ts';
 import { readCloudAuth } from '../providers/auth.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';

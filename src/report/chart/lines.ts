@@ -1,8 +1,8 @@
 // Turns the recorded weights and metric timelines into lines, which break wherever nothing is known.
 
-import type { Rollout } from '../../model/rollout.ts';
-import type { MetricTimeline, TimelineSlot } from '../../model/timeline.ts';
-import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import type { MetricTimeline, TimelineSlot } from '../../base/model/timeline.ts';
+import { ALL_TRAFFIC, type Ms } from '../../base/util/units.ts';
 import type { ChartLine, ChartPoint } from './mermaid.ts';
 import type { ChartTimeAxis } from './time-axis.ts';
 

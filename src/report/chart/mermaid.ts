@@ -1,6 +1,6 @@
 // Writes a line chart as a Mermaid `xychart-beta`. `test/pictures/charts.ts` checks the result in a browser.
 
-import type { VersionRole } from '../../util/units.ts';
+import type { VersionRole } from '../../base/util/units.ts';
 import { toMarkdownCodeBlock } from '../escape.ts';
 
 export type ChartPoint = readonly [x: number, y: number];

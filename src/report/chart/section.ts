@@ -1,11 +1,11 @@
 // Builds the report section that draws the weights and the main metrics of both versions over time.
 
-import { getMsPerHistogramUnit } from '../../analysis/comparison/slowdown.ts';
-import type { LatencySpec, MetricSpec } from '../../model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../model/rollout.ts';
-import type { TimelineSlot } from '../../model/timeline.ts';
-import { formatNumber, formatTime } from '../../util/format.ts';
-import type { Ms } from '../../util/units.ts';
+import type { LatencySpec, MetricSpec } from '../../base/model/metric-spec.ts';
+import type { MetricState, Rollout } from '../../base/model/rollout.ts';
+import type { TimelineSlot } from '../../base/model/timeline.ts';
+import { formatNumber, formatTime } from '../../base/util/format.ts';
+import type { Ms } from '../../base/util/units.ts';
+import { getMsPerHistogramUnit } from '../../core/analysis/comparison/slowdown.ts';
 import type { ReportSection } from '../document.ts';
 import type { InlineText } from '../inline.ts';
 import { buildMetricLines, buildWeightLines } from './lines.ts';

@@ -1,8 +1,8 @@
 // Chooses the period that the charts show, and maps times to their shared x axis.
 
-import type { Rollout } from '../../model/rollout.ts';
-import { formatDuration } from '../../util/format.ts';
-import type { Ms } from '../../util/units.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import { formatDuration } from '../../base/util/format.ts';
+import type { Ms } from '../../base/util/units.ts';
 import { formatUtcTimeToSecond } from '../numbers.ts';
 
 export interface ChartTimeAxis {

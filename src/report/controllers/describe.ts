@@ -1,7 +1,7 @@
-import { UNNOTICED_STATUS } from '../../model/external.ts';
-import type { JournalEntry } from '../../model/journal.ts';
-import type { Rollout } from '../../model/rollout.ts';
-import { formatWeight } from '../../util/format.ts';
+import { UNNOTICED_STATUS } from '../../base/model/external.ts';
+import type { JournalEntry } from '../../base/model/journal.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import { formatWeight } from '../../base/util/format.ts';
 
 /**
  * Describes the current activity of the external controller (Flagger or Argo Rollouts), as a clause that starts with

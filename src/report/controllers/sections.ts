@@ -1,11 +1,11 @@
 import { markdownTable } from 'markdown-table';
-import { getNextStepAfterRollback } from '../../findings/advice-by-reason.ts';
-import { formatObjectRef, getApiGroup } from '../../kube/objects/objects.ts';
-import type { ControllerCheck, PlannedController } from '../../model/external.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Rollout } from '../../model/rollout.ts';
-import { formatWeight } from '../../util/format.ts';
-import type { Ms } from '../../util/units.ts';
+import { getNextStepAfterRollback } from '../../base/findings/advice-by-reason.ts';
+import { formatObjectRef, getApiGroup } from '../../base/kube/objects/objects.ts';
+import type { ControllerCheck, PlannedController } from '../../base/model/external.ts';
+import type { Plan } from '../../base/model/plan.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import { formatWeight } from '../../base/util/format.ts';
+import type { Ms } from '../../base/util/units.ts';
 import { describeWaysToSendCommand, isShellSafeResourceName } from '../commands.ts';
 import { renderMetricDetails } from '../details.ts';
 import { buildReportSection, type ReportSection } from '../document.ts';

@@ -1,5 +1,5 @@
 // Converts a line of a report into styled text spans, which each chat notifier renders in its own format.
-import type { NotificationLine, TextSpan } from '../../model/notification.ts';
+import type { NotificationLine, TextSpan } from '../../base/model/notification.ts';
 import { toSafeLinkUrl } from '../escape.ts';
 import { type InlineText, inlineTextToPlain } from '../inline.ts';
 

@@ -1,11 +1,11 @@
 // A chat message consists of the headline, a reason that was too long for it, at most two lines of facts, and a link to
 // the report.
 
-import { getNextStepAfterRollback, getNextStepForReason } from '../../findings/advice-by-reason.ts';
-import type { FirstRelease } from '../../model/outcome.ts';
-import type { RunInfo } from '../../model/plan.ts';
-import type { Rollout } from '../../model/rollout.ts';
-import { formatRate, formatWeight } from '../../util/format.ts';
+import { getNextStepAfterRollback, getNextStepForReason } from '../../base/findings/advice-by-reason.ts';
+import type { FirstRelease } from '../../base/model/outcome.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import { formatRate, formatWeight } from '../../base/util/format.ts';
 import { describeWaysToSendCommand } from '../commands.ts';
 import { describeHaltedState } from '../halted.ts';
 import { describeUserImpact } from '../harm.ts';

@@ -1,12 +1,17 @@
-import { getStateOwner } from '../../model/group.ts';
-import { type Notification, type ReleaseEvent, type ReleaseFacts, toPlainTextLine } from '../../model/notification.ts';
-import type { FirstRelease, RunOutcome } from '../../model/outcome.ts';
-import type { RunInfo } from '../../model/plan.ts';
-import type { Rollout } from '../../model/rollout.ts';
-import { isTerminalPhase } from '../../rollout/machine/stage.ts';
-import { isAwaitingApproval } from '../../rollout/machine/waiting.ts';
-import { formatWeight } from '../../util/format.ts';
-import type { Ms } from '../../util/units.ts';
+import { getStateOwner } from '../../base/model/group.ts';
+import {
+  type Notification,
+  type ReleaseEvent,
+  type ReleaseFacts,
+  toPlainTextLine,
+} from '../../base/model/notification.ts';
+import type { FirstRelease, RunOutcome } from '../../base/model/outcome.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import { formatWeight } from '../../base/util/format.ts';
+import type { Ms } from '../../base/util/units.ts';
+import { isTerminalPhase } from '../../core/rollout/machine/stage.ts';
+import { isAwaitingApproval } from '../../core/rollout/machine/waiting.ts';
 import { toSafeLinkUrl } from '../escape.ts';
 import { buildReportHeadline } from '../headline.ts';
 import { findShortenedMessage, type InlineText, inlineText, inlineTextToPlain } from '../inline.ts';

@@ -1,7 +1,7 @@
-import type { Activity, TimelineSpan } from '../../model/notification.ts';
-import type { Phase, Rollout, Wait } from '../../model/rollout.ts';
-import { formatWeight } from '../../util/format.ts';
-import type { Ms } from '../../util/units.ts';
+import type { Activity, TimelineSpan } from '../../base/model/notification.ts';
+import type { Phase, Rollout, Wait } from '../../base/model/rollout.ts';
+import { formatWeight } from '../../base/util/format.ts';
+import type { Ms } from '../../base/util/units.ts';
 
 /** The trace spans that show how a release spent its time, as far as one job observed it. */
 export interface ReleaseTimeline {

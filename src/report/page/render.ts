@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Ms } from '../../util/units.ts';
+import type { Ms } from '../../base/util/units.ts';
 import { RELEASE_STATUS_DISPLAY, RELEASE_STATUSES_WORST_FIRST } from '../clusters.ts';
 import { revealInvisibleCharacters, toSafeLinkUrl } from '../escape.ts';
 import { buildWorkflowRunLink, inlineTextToPlain } from '../inline.ts';

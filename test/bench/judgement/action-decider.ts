@@ -1,30 +1,30 @@
-import { findObviousFailure } from '../../../src/analysis/comparison/backstop.ts';
+import type { Calibration, PlannedAnalysis } from '../../../src/base/model/plan.ts';
+import type { EvidenceStream, MetricVerdict, RequestCounts, Rollout } from '../../../src/base/model/rollout.ts';
+import { findObviousFailure } from '../../../src/core/analysis/comparison/backstop.ts';
 import {
   addRequestCounts,
   computeEvidenceScore,
   type EvidenceSettings,
   NO_EVIDENCE,
   updateEvidence,
-} from '../../../src/analysis/comparison/evidence.ts';
+} from '../../../src/core/analysis/comparison/evidence.ts';
 import {
   analyseMetrics,
   buildEvidenceSettings,
   type EvidenceSpec,
   MIN_FAILURES_FOR_ROLLBACK,
   ODDS_THRESHOLDS,
-} from '../../../src/analysis/comparison/verdict.ts';
+} from '../../../src/core/analysis/comparison/verdict.ts';
 import {
   applyLatestDispersionEstimate,
   withLearnedDispersion,
-} from '../../../src/analysis/service/dispersion-learning.ts';
+} from '../../../src/core/analysis/service/dispersion-learning.ts';
 import {
   addReferenceCountsToDispersionEstimate,
   createDispersionState,
   recordFailureBurstsOfTestedVersion,
-} from '../../../src/analysis/service/overdispersion.ts';
-import type { Calibration, PlannedAnalysis } from '../../../src/model/plan.ts';
-import type { EvidenceStream, MetricVerdict, RequestCounts, Rollout } from '../../../src/model/rollout.ts';
-import { isStepClockStopped } from '../../../src/rollout/machine/step-gate.ts';
+} from '../../../src/core/analysis/service/overdispersion.ts';
+import { isStepClockStopped } from '../../../src/core/rollout/machine/step-gate.ts';
 import {
   getSimulatedStepWeight,
   SIMULATED_STEP_SECONDS,
@@ -97,7 +97,7 @@ const INITIAL_PROGRESS: SimulatedProgress = {
 };
 
 /**
- * Simulates one release under the real canary analysis of src/analysis. `loss` is the share of samples that are lost,
+ * Simulates one release under the real canary analysis of src/core/analysis. `loss` is the share of samples that are lost,
  * and `onPoll` is called after every poll.
  */
 export const simulateActionRelease = (
@@ -203,7 +203,7 @@ const analyseErrorMetric = (
 };
 
 /**
- * Advances the step's clock as src/rollout/machine/decide.ts does. Suspicious evidence can stop the clock, and only a
+ * Advances the step's clock as src/core/rollout/machine/decide.ts does. Suspicious evidence can stop the clock, and only a
  * passing verdict ends the step.
  */
 const advanceStepClock = (

@@ -1,6 +1,6 @@
-import { calibrateMetric } from '../../../src/analysis/service/calibration.ts';
-import type { Calibration } from '../../../src/model/plan.ts';
-import type { Sample } from '../../../src/model/sample.ts';
+import type { Calibration } from '../../../src/base/model/plan.ts';
+import type { Sample } from '../../../src/base/model/sample.ts';
+import { calibrateMetric } from '../../../src/core/analysis/service/calibration.ts';
 import { SIMULATED_ERROR_METRIC } from './action-decider.ts';
 import { getSimulatedStepWeight } from './ramp.ts';
 import { countSimulatedCanaryPods } from './world.ts';

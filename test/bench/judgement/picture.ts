@@ -1,6 +1,6 @@
-import { computeEvidenceScore } from '../../../src/analysis/comparison/evidence.ts';
-import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../../src/analysis/comparison/verdict.ts';
-import type { Calibration } from '../../../src/model/plan.ts';
+import type { Calibration } from '../../../src/base/model/plan.ts';
+import { computeEvidenceScore } from '../../../src/core/analysis/comparison/evidence.ts';
+import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../../src/core/analysis/comparison/verdict.ts';
 import { SIMULATED_ERROR_METRIC, simulateActionRelease } from './action-decider.ts';
 import { SIMULATED_STEP_SECONDS, SIMULATED_WEIGHTS, type SimulatedReleaseResult } from './ramp.ts';
 import { createSeededRandom } from './random.ts';

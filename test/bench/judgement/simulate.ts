@@ -1,4 +1,4 @@
-import type { Calibration } from '../../../src/model/plan.ts';
+import type { Calibration } from '../../../src/base/model/plan.ts';
 import { simulateActionRelease } from './action-decider.ts';
 import { calibrateFromHistory } from './calibration.ts';
 import { computeCanaryErrorRate, DECIDER_NAMES, type DeciderName, type SimulationCell } from './cells.ts';

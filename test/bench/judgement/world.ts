@@ -1,6 +1,6 @@
-import type { PodScrapeCounts } from '../../../src/analysis/service/overdispersion.ts';
-import type { RequestCounts } from '../../../src/model/rollout.ts';
-import type { Sample, Series } from '../../../src/model/sample.ts';
+import type { RequestCounts } from '../../../src/base/model/rollout.ts';
+import type { Sample, Series } from '../../../src/base/model/sample.ts';
+import type { PodScrapeCounts } from '../../../src/core/analysis/service/overdispersion.ts';
 import type { SeededRandom } from './random.ts';
 
 /** The traffic and noise of a simulated application. Times are in seconds, and ratios from 0 to 1. */

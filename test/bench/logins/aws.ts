@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import type { Http } from '../../../src/ports/http.ts';
-import { buildFormPostRequest, findXmlElementText } from '../../../src/providers/auth/credentials.ts';
-import { createAuthenticators } from '../../../src/providers/auth/index.ts';
-import { signAwsRequest } from '../../../src/providers/auth/sigv4.ts';
-import { createHttpClient } from '../../../src/system/http/http.ts';
+import { buildFormPostRequest, findXmlElementText } from '../../../src/adapters/providers/auth/credentials.ts';
+import { createAuthenticators } from '../../../src/adapters/providers/auth/index.ts';
+import { signAwsRequest } from '../../../src/adapters/providers/auth/sigv4.ts';
+import { createHttpClient } from '../../../src/adapters/system/http/http.ts';
+import type { Http } from '../../../src/base/ports/http.ts';
 import { MOTO_VERSION, type MotoServer, startMoto } from '../../e2e/stack/moto.ts';
+import { startTestHttpServer } from '../../isolated/http/server.ts';
 import { AWS_ROLE_ARN, buildJwt, buildOidcEnv, OIDC_SUBJECT } from '../../sandbox/clouds.ts';
-import { startTestHttpServer } from '../../unit/system/http/server.ts';
 
 // Checks AWS authentication against independent implementations: botocore signs the same requests, and moto mocks STS.
 

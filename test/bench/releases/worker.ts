@@ -28,8 +28,8 @@ export interface BenchReleaseOutcome extends BenchReleaseTask {
 }
 
 const source = process.argv[2] ?? '';
-// Commit 8f64e29 has its entry points directly in src/.
-const folder = existsSync(join(source, 'action')) ? join(source, 'action') : source;
+// Version 1.0.0 has its entry points in src/action/, and commit 8f64e29 directly in src/.
+const folder = ['front-ends/action', 'action'].map((path) => join(source, path)).find(existsSync) ?? source;
 // That commit also asks for the proxy of every Service, which today's quick start does not grant.
 const extraRbacRules =
   folder === source

@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import type { CountProvider } from '../../../src/ports/count-provider.ts';
-import { METRICS_VENDORS } from '../../../src/providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../../../src/adapters/providers/vendors/index.ts';
+import type { CountProvider } from '../../../src/base/ports/count-provider.ts';
 import type { Sandbox } from '../../sandbox/index.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { getDeploymentFromPodName } from '../../sandbox/stores/counting.ts';
@@ -75,7 +75,7 @@ const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): BenchProvi
   const recordingPath = join(import.meta.dirname, `../../unit/providers/vendors/recorded/${name}.json`);
   return {
     name: `\`store: ${name}\``,
-    tests: ['test/unit/providers/vendors/conformance', `vendor ${name} against`],
+    tests: ['test/integration/providers/vendors', `vendor ${name} against`],
     triedOn: existsSync(recordingPath)
       ? (JSON.parse(readFileSync(recordingPath, 'utf8')) as { readonly of: string }).of
       : '*mock*',
@@ -87,27 +87,27 @@ const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): BenchProvi
   };
 };
 
-const SCRAPE_TESTS = ['test/unit/providers/scrape/conformance'] as const;
+const SCRAPE_TESTS = ['test/integration/providers/scrape'] as const;
 const NO_REQUESTS = 'counts no requests';
 
 export const BENCH_PROVIDERS: readonly BenchProvider[] = [
   {
     name: '`prometheus`, `scrape: off`',
-    tests: ['test/unit/providers/prometheus/prometheus.test'],
+    tests: ['test/integration/providers/prometheus'],
     triedOn: 'Prometheus, VictoriaMetrics',
     age: 'one scrape interval, here 15 s',
     open: createPrometheusStarter('off'),
   },
   {
     name: '`prometheus`, pods read ahead',
-    tests: ['test/unit/providers/scrape/direct'],
+    tests: ['test/unit/adapters/providers/scrape/direct'],
     triedOn: 'Prometheus',
     age: '1 s',
     open: createPrometheusStarter(''),
   },
   {
     name: '`prometheus-login`',
-    tests: ['test/unit/providers/auth/conformance'],
+    tests: ['test/integration/providers/auth'],
     triedOn: 'moto (STS); *mocks*',
     age: 'one scrape interval',
     open: 'as `prometheus`',
@@ -117,28 +117,28 @@ export const BENCH_PROVIDERS: readonly BenchProvider[] = [
   ...METRICS_VENDORS.map(toBenchProvider),
   {
     name: '`url`',
-    tests: ['test/unit/providers/web/conformance', 'web'],
+    tests: ['test/integration/providers/web', 'web'],
     triedOn: '*mock*',
     age: '2 s',
     open: startWebMetricsServer,
   },
   {
     name: '`external`',
-    tests: ['test/unit/providers/web/conformance', 'external'],
+    tests: ['test/integration/providers/web', 'external'],
     triedOn: 'kube-apiserver; *mock* adapter',
     age: 'depends on the adapter',
     open: 'not measured',
   },
   {
     name: '`job`',
-    tests: ['test/acceptance/job-checks'],
+    tests: ['test/acceptance/checks/job-checks'],
     triedOn: 'the Job controller',
     age: "the Job's run time",
     open: NO_REQUESTS,
   },
   {
     name: '`preset: pods`',
-    tests: ['test/acceptance/pods.test'],
+    tests: ['test/acceptance/analysis/pods.test'],
     triedOn: '*sandbox*',
     age: 'one poll',
     open: NO_REQUESTS,

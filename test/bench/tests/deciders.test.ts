@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Calibration } from '../../../src/model/plan.ts';
+import type { Calibration } from '../../../src/base/model/plan.ts';
 import { createSeededRandom } from '../../bench/judgement/random.ts';
 import { simulateArgoRelease, simulateFlaggerRelease } from '../../bench/judgement/rivals.ts';
 import { computeWaldLowerBound } from '../../bench/judgement/wald.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { getScenario } from '../../acceptance/realistic-scenarios.ts';
+import { getScenario } from '../../acceptance/harness/realistic-scenarios.ts';
 import { runAnalysedRelease } from '../judgement/app/release.ts';
 
 test.each([

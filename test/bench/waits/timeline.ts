@@ -1,5 +1,5 @@
-import type { Rollout } from '../../../src/model/rollout.ts';
-import { findStageDefinition } from '../../../src/rollout/machine/stage.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
+import { findStageDefinition } from '../../../src/core/rollout/machine/stage.ts';
 import { plantDefect } from '../../explore/plant.ts';
 
 /** The rollout's state after one iteration of the reconcile loop. */
@@ -23,7 +23,7 @@ type GlobalWithHook = Record<symbol, ((rollout: Rollout) => void) | undefined>;
 export const injectReconcileHook = (): ReturnType<typeof plantDefect> =>
   plantDefect({
     name: 'turns',
-    file: 'src/rollout/reconciler/reconcile.ts',
+    file: 'src/core/rollout/reconciler/reconcile.ts',
     find: '      yield rollout;',
     put: `      (globalThis as Record<symbol, any>)[Symbol.for('${HOOK_NAME}')](rollout);\n      yield rollout;`,
   });

@@ -8,14 +8,14 @@ import { spawn } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { MetricSpec } from '../../../src/model/metric-spec.ts';
-import type { BoundQuery, Series } from '../../../src/model/sample.ts';
+import { httpPreset } from '../../../src/adapters/providers/presets/http.ts';
+import { createPrometheusProvider } from '../../../src/adapters/providers/prometheus/index.ts';
+import { createHttpClient } from '../../../src/adapters/system/http/http.ts';
+import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { BoundQuery, Series } from '../../../src/base/model/sample.ts';
+import { ok, problem } from '../../../src/base/util/units.ts';
 import { type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
-import { httpPreset } from '../../../src/providers/presets/http.ts';
-import { createPrometheusProvider } from '../../../src/providers/prometheus/index.ts';
-import { createHttpClient } from '../../../src/system/http/http.ts';
-import { ok, problem } from '../../../src/util/units.ts';
-import { buildThreeStepPlan } from '../../unit/rollout/plan.ts';
+import { buildThreeStepPlan } from '../../unit/core/rollout/plan.ts';
 import { findFreeAddress, startRealPrometheus, waitUntil, writeSeries } from './server.ts';
 import {
   assertEqualHistory,

@@ -1,10 +1,10 @@
 // Compares summed and raw reads of the same series. It runs on a real Prometheus, and on the sandbox's in `npm test`.
 
 import assert from 'node:assert/strict';
-import { extractCounterIncrements } from '../../../src/analysis/counting/increments.ts';
-import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
-import { type BoundQuery, parseSeriesLabels, type Sample, type Series } from '../../../src/model/sample.ts';
-import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
+import { createListRef, POD } from '../../../src/base/kube/objects/objects.ts';
+import { type BoundQuery, parseSeriesLabels, type Sample, type Series } from '../../../src/base/model/sample.ts';
+import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.ts';
+import { extractCounterIncrements } from '../../../src/core/analysis/counting/increments.ts';
 import type { WrittenSeries } from './server.ts';
 
 export type CreateProvider = (maxRawSeries: number) => MetricsProvider;

@@ -3,9 +3,9 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { CTRL_C } from '../../cli/pty.ts';
 import { interpolateExpressions } from '../../sandbox/examples/expressions.ts';
 import type { ExampleWorkflow } from '../../sandbox/examples/jobs.ts';
-import { CTRL_C } from '../../unit/cli/pty.ts';
 import type { ActionInputs } from '../harness/action.ts';
 import {
   expectAllServedByVersion,

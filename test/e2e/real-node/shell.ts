@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { type Pty, startInPty } from '../../unit/cli/pty.ts';
+import { type Pty, startInPty } from '../../cli/pty.ts';
 import { BIN } from '../stack/settings.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');

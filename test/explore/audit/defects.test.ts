@@ -1,9 +1,9 @@
 // Tests that each check of the audit catches a defect that is planted in a copy of the action.
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { runAction } from '../../../src/action/program.ts';
-import { startActionProcess } from '../../../src/action/start.ts';
-import { BAD_IMAGE, openShop, type StepInputs } from '../../acceptance/shop.ts';
+import { runAction } from '../../../src/front-ends/action/program.ts';
+import { startActionProcess } from '../../../src/front-ends/action/start.ts';
+import { BAD_IMAGE, openShop, type StepInputs } from '../../acceptance/harness/shop.ts';
 import type { AuditCheck } from '../../audit/index.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { startVirtualTime } from '../../sandbox/virtual/index.ts';
@@ -16,7 +16,7 @@ const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: S
   {
     check: 'version and weight',
     name: 'the log gives twice the weight',
-    file: 'src/rollout/machine/describe-stages.ts',
+    file: 'src/core/rollout/machine/describe-stages.ts',
     find: 'traffic.wanted.canary)} (',
     put: '2 * traffic.wanted.canary)} (',
     inputs: { weights: '20' },
@@ -32,7 +32,7 @@ const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: S
   {
     check: 'leftovers',
     name: 'the canary Service is not deleted',
-    file: 'src/rollout/machine/phases/cleaning.ts',
+    file: 'src/core/rollout/machine/phases/cleaning.ts',
     find: 'plan.target.canaryService !== null',
     put: 'plan.target.canaryService === null',
     inputs: BAD_RELEASE,

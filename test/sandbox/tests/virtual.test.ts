@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { SETTING_WEIGHT_50 } from '../../acceptance/log-lines.ts';
-import { inShop, openShop } from '../../acceptance/shop.ts';
+import { SETTING_WEIGHT_50 } from '../../acceptance/harness/log-lines.ts';
+import { inShop, openShop } from '../../acceptance/harness/shop.ts';
 import { virtualAction } from '../../virtual-world.ts';
 
 describe('virtual time', () => {

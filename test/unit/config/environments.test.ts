@@ -1,12 +1,12 @@
 import { Ajv } from 'ajv';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import type { Finding } from '../../../src/base/findings/finding.ts';
+import { formatFindingWithPosition } from '../../../src/base/findings/position.ts';
+import type { Spec } from '../../../src/base/model/spec.ts';
 import { buildConfigJsonSchema } from '../../../src/config/inputs/config-file-shape.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import type { ConfigResult } from '../../../src/config/result.ts';
-import type { Finding } from '../../../src/findings/finding.ts';
-import { formatFindingWithPosition } from '../../../src/findings/position.ts';
-import type { Spec } from '../../../src/model/spec.ts';
 import { TEST_ADAPTER_CATALOG } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;

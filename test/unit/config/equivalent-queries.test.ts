@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { checkValueAgainstThresholds } from '../../../src/analysis/thresholds/threshold.ts';
-import type { BoundQuery } from '../../../src/model/sample.ts';
+import type { BoundQuery } from '../../../src/base/model/sample.ts';
+import { checkValueAgainstThresholds } from '../../../src/core/analysis/thresholds/threshold.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
-import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../providers/pods.ts';
-import { buildSamplesFromExposition, createInMemoryPrometheus } from '../providers/stores.ts';
+import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../adapters/providers/pods.ts';
+import { buildSamplesFromExposition, createInMemoryPrometheus } from '../adapters/providers/stores.ts';
 import { parseQueryMetric } from './query-metric.ts';
 
 const PROPERTY_OPTIONS = { seed: 20_261_226, numRuns: chooseCaseCount(200, 2_000) };

@@ -1,9 +1,9 @@
 import { rootCertificates } from 'node:tls';
 import { describe, expect, test } from 'vitest';
-import { ADAPTER_CATALOG } from '../../../src/bootstrap/configure.ts';
+import { formatFindingWithPosition } from '../../../src/base/findings/position.ts';
 import { findInputDefinition, INPUT_GROUPS, INPUTS } from '../../../src/config/inputs/inputs.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
-import { formatFindingWithPosition } from '../../../src/findings/position.ts';
+import { ADAPTER_CATALOG } from '../../../src/front-ends/bootstrap/configure.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 

@@ -6,15 +6,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { parseConfigToSpec } from '../../../src/config/read.ts';
-import type { ConfigResult } from '../../../src/config/result.ts';
-import type { Finding } from '../../../src/findings/finding.ts';
+import type { Finding } from '../../../src/base/findings/finding.ts';
 import {
   buildWholeInputPosition,
   createConfigFinding,
   formatFindingWithPosition,
-} from '../../../src/findings/position.ts';
-import { isRecord } from '../../../src/util/shape.ts';
+} from '../../../src/base/findings/position.ts';
+import { isRecord } from '../../../src/base/util/shape.ts';
+import { parseConfigToSpec } from '../../../src/config/read.ts';
+import type { ConfigResult } from '../../../src/config/result.ts';
 import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from './fixtures.ts';
 
 // A case's `inputs` are added to a valid image, Deployment and Prometheus address, unless the case is `bare`.

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { RE2JS } from 're2js';
 import { describe, expect, test } from 'vitest';
+import { nginxPreviewFields } from '../../../src/adapters/routers/nginx/preview.ts';
+import { cohortSchema } from '../../../src/base/model/cohort-text.ts';
+import { buildHeaderPatternRegex } from '../../../src/base/model/header-pattern.ts';
 import { parseCohortInput } from '../../../src/config/release/cohort.ts';
-import { cohortSchema } from '../../../src/model/cohort-text.ts';
-import { buildHeaderPatternRegex } from '../../../src/model/header-pattern.ts';
-import { nginxPreviewFields } from '../../../src/routers/nginx/preview.ts';
 
 describe('header patterns in `preview` and `match`', () => {
   test.each([

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { formatFindingWithPosition } from '../../../src/base/findings/position.ts';
 import type { RawConfigText } from '../../../src/config/create-reader.ts';
 import { INPUTS } from '../../../src/config/inputs/inputs.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import type { ConfigResult } from '../../../src/config/result.ts';
-import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
 import { anyCredential, anyMangling, applyMangling, createLeakFinder } from './leaks.ts';

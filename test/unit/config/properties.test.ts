@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { formatFindingWithPosition } from '../../../src/base/findings/position.ts';
 import type { RawConfigText } from '../../../src/config/create-reader.ts';
 import { COMMANDS, isControlCommand } from '../../../src/config/inputs/commands.ts';
 import { INPUTS } from '../../../src/config/inputs/inputs.ts';
@@ -7,7 +8,6 @@ import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { formatWeightInput } from '../../../src/config/release/weights.ts';
 import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
 import { formatDurationInput, parseDuration } from '../../../src/config/text/durations.ts';
-import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 import { anyUnicodeString } from '../../any-characters.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';

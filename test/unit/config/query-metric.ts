@@ -1,6 +1,6 @@
+import type { Finding } from '../../../src/base/findings/finding.ts';
+import type { MeasuredSpec } from '../../../src/base/model/metric-spec.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
-import type { Finding } from '../../../src/findings/finding.ts';
-import type { MeasuredSpec } from '../../../src/model/metric-spec.ts';
 import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from './fixtures.ts';
 
 export interface ParsedQueryMetric {

@@ -1,7 +1,7 @@
 // Asserts the rule ids of configuration findings, because users list them in `allow`. Golden files hold the wording.
 import { describe, expect, test } from 'vitest';
+import type { RuleId } from '../../../src/base/findings/catalog/index.ts';
 import type { ConfigResult } from '../../../src/config/result.ts';
-import type { RuleId } from '../../../src/findings/catalog/index.ts';
 import { parseVendorInputs } from '../../conformance/count-store-subject.ts';
 import { buildProviderInputs, getProviderExample } from '../../sandbox/stores/usages.ts';
 

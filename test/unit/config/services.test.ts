@@ -1,10 +1,10 @@
 import { Ajv } from 'ajv';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { formatFindingWithPosition } from '../../../src/base/findings/position.ts';
 import { buildConfigJsonSchema } from '../../../src/config/inputs/config-file-shape.ts';
 import { parseConfigToSpec } from '../../../src/config/read.ts';
 import type { ConfigResult } from '../../../src/config/result.ts';
-import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 import { TEST_ADAPTER_CATALOG } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;

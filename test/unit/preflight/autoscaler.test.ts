@@ -4,12 +4,12 @@ import {
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
   SCALED_OBJECT,
-} from '../../../src/kube/objects/objects.ts';
-import type { AccessReviewRequest } from '../../../src/ports/cluster.ts';
+} from '../../../src/base/kube/objects/objects.ts';
+import type { AccessReviewRequest } from '../../../src/base/ports/cluster.ts';
+import { readObjectsIntoCache } from '../../../src/core/rollout/reconciler/observe.ts';
+import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { buildPlannedWrites, dryRunPlannedWrites } from '../../../src/preflight/dry-run.ts';
 import { checkAutoscalerRbac } from '../../../src/preflight/rbac.ts';
-import { readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
-import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import {
   buildSplitRoute,
@@ -18,13 +18,13 @@ import {
   mockSplitRouter,
   reconcilerFencingGuard,
   SPLIT_ROUTE_REF,
-} from '../rollout/reconciler/adapters.ts';
+} from '../core/rollout/reconciler/adapters.ts';
 import {
   buildClusterIpService,
   buildHealthyDeployment,
   buildShopObject,
   resolveTargetOrThrow,
-} from '../workloads/deployment/world.ts';
+} from '../core/workloads/deployment/world.ts';
 import { stringContainingInOrder } from './input.ts';
 
 const OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkout', { app: 'checkout' })];

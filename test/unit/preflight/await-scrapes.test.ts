@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createFinding, type Finding } from '../../../src/findings/finding.ts';
+import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
 import { retryUntilNewPodsAreScraped } from '../../../src/preflight/await-scrapes.ts';
 
 const buildNoDataFinding = (passes?: 'soon' | 'perhaps'): Finding => ({

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../src/kube/objects/objects.ts';
+import type { KubeObject } from '../../../src/base/kube/objects/objects.ts';
+import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { readNamespaceUntilTransientErrorsClear } from '../../../src/preflight/discover-namespace.ts';
-import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
-import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import { createUnabortedSignal } from '../core/rollout/reconciler/adapters.ts';
 import {
   buildCheckoutWorkloadRequest,
   buildClusterIpService,
   buildHealthyDeployment,
-} from '../workloads/deployment/world.ts';
+} from '../core/workloads/deployment/world.ts';
 
 const STABLE_SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const withDeletionTimestamp = (object: KubeObject): KubeObject => ({

@@ -5,14 +5,14 @@ import {
   type KubeObject,
   type ObjectCache,
   toCacheKey,
-} from '../../../src/kube/objects/objects.ts';
+} from '../../../src/base/kube/objects/objects.ts';
+import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { checkFirstRelease } from '../../../src/preflight/first-release.ts';
 import { resolvePodTemplateByDryRun } from '../../../src/preflight/workload-request.ts';
-import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../fakes/manifest.ts';
-import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
-import { buildCheckoutWorkloadRequest, buildHealthyDeployment } from '../workloads/deployment/world.ts';
+import { createUnabortedSignal } from '../core/rollout/reconciler/adapters.ts';
+import { buildCheckoutWorkloadRequest, buildHealthyDeployment } from '../core/workloads/deployment/world.ts';
 
 const STABLE_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const MANIFEST = buildTestManifest();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { CONFIG_VERSION_ANNOTATION } from '../../../src/kube/objects/restarts.ts';
-import type { Cluster } from '../../../src/ports/cluster.ts';
+import type { KubeObject } from '../../../src/base/kube/objects/objects.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../../src/base/kube/objects/restarts.ts';
+import type { Cluster } from '../../../src/base/ports/cluster.ts';
 import { findConfigChanges } from '../../../src/preflight/config-changes.ts';
 
 const buildTemplate = (container: object, annotations?: object) => ({

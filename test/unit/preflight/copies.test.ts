@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
-import { createRolloutFencingTokens, readFencingToken } from '../../../src/kube/objects/fencing-tokens.ts';
-import { createObjectRef, type KubeObject, type WriteRequest } from '../../../src/kube/objects/objects.ts';
-import type { Plan } from '../../../src/model/plan.ts';
-import { planSchema } from '../../../src/model/plan.ts';
-import type { WriteIntent } from '../../../src/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
-import type { Workload } from '../../../src/ports/workload.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../src/base/kube/objects/copied-kinds.ts';
+import { createRolloutFencingTokens, readFencingToken } from '../../../src/base/kube/objects/fencing-tokens.ts';
+import { createObjectRef, type KubeObject, type WriteRequest } from '../../../src/base/kube/objects/objects.ts';
+import type { Plan } from '../../../src/base/model/plan.ts';
+import { planSchema } from '../../../src/base/model/plan.ts';
+import type { WriteIntent } from '../../../src/base/model/rollout.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import type { Workload } from '../../../src/base/ports/workload.ts';
+import { ok } from '../../../src/base/util/units.ts';
+import { createInitialRollout } from '../../../src/core/rollout/machine/start.ts';
+import { EMPTY_CACHE } from '../../../src/core/rollout/reconciler/observe.ts';
+import { executeWriteIntent } from '../../../src/core/rollout/reconciler/write.ts';
 import { buildPlannedWrites } from '../../../src/preflight/dry-run.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
-import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
-import { EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
-import { executeWriteIntent } from '../../../src/rollout/reconciler/write.ts';
-import { ok } from '../../../src/util/units.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 import {
@@ -24,7 +24,7 @@ import {
   mockWorkload,
   reconcilerFencingGuard,
   SPLIT_ROUTE_REF,
-} from '../rollout/reconciler/adapters.ts';
+} from '../core/rollout/reconciler/adapters.ts';
 import { buildPreflightInput } from './input.ts';
 
 const COPY_REF = createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, 'shop', 'checkout-canary');

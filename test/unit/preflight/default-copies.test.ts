@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../src/base/kube/objects/copied-kinds.ts';
 import { withDefaultPolicyCopies } from '../../../src/preflight/default-copies.ts';
 import type { FakeClusterOptions } from '../../fakes/cluster.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
-import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
-import { buildCheckoutWorkloadRequest } from '../workloads/deployment/world.ts';
+import { createUnabortedSignal } from '../core/rollout/reconciler/adapters.ts';
+import { buildCheckoutWorkloadRequest } from '../core/workloads/deployment/world.ts';
 
 const REQUEST = buildCheckoutWorkloadRequest();
 

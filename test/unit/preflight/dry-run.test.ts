@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject, WriteRequest } from '../../../src/kube/objects/objects.ts';
-import type { Cluster } from '../../../src/ports/cluster.ts';
+import { skipperRouter } from '../../../src/adapters/routers/skipper/skipper.ts';
+import type { KubeObject, WriteRequest } from '../../../src/base/kube/objects/objects.ts';
+import type { Cluster } from '../../../src/base/ports/cluster.ts';
+import { readObjectsIntoCache } from '../../../src/core/rollout/reconciler/observe.ts';
+import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { buildPlannedWrites, dryRunPlannedWrites, listWrittenFields } from '../../../src/preflight/dry-run.ts';
-import { readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
-import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
-import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import {
   buildSplitRoute,
@@ -13,13 +13,13 @@ import {
   mockSplitRouter,
   reconcilerFencingGuard,
   SPLIT_ROUTE_REF,
-} from '../rollout/reconciler/adapters.ts';
+} from '../core/rollout/reconciler/adapters.ts';
 import {
   buildCheckoutWorkloadRequest,
   buildClusterIpService,
   buildHealthyDeployment,
   resolveTargetOrThrow,
-} from '../workloads/deployment/world.ts';
+} from '../core/workloads/deployment/world.ts';
 
 const STABLE = buildHealthyDeployment();
 const OBJECTS = [STABLE, buildClusterIpService('checkout', { app: 'checkout' })];

@@ -1,14 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import type { Finding } from '../../../src/findings/finding.ts';
-import { createObjectRef, getApiGroup, type KubeObject, type Permission } from '../../../src/kube/objects/objects.ts';
-import type { SupportedRouteKind, TrafficRouter } from '../../../src/ports/traffic-router.ts';
-import type { UnsupportedRouter } from '../../../src/ports/unsupported-router.ts';
+import type { Finding } from '../../../src/base/findings/finding.ts';
+import {
+  createObjectRef,
+  getApiGroup,
+  type KubeObject,
+  type Permission,
+} from '../../../src/base/kube/objects/objects.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../../src/base/ports/traffic-router.ts';
+import type { UnsupportedRouter } from '../../../src/base/ports/unsupported-router.ts';
+import { splitAdviceIntoTextAndSnippet } from '../../../src/base/util/advice.ts';
+import { asRecord } from '../../../src/base/util/shape.ts';
 import { chooseRoute } from '../../../src/preflight/choose-route.ts';
 import { listRoutePermissions } from '../../../src/preflight/target-permissions.ts';
-import { splitAdviceIntoTextAndSnippet } from '../../../src/util/advice.ts';
-import { asRecord } from '../../../src/util/shape.ts';
 import { createFakeCluster, type FakeCluster, type FakeClusterOptions } from '../../fakes/cluster.ts';
-import { createUnabortedSignal, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
+import { createUnabortedSignal, mockSplitRouter } from '../core/rollout/reconciler/adapters.ts';
 import { stringContainingInOrder } from './input.ts';
 
 const buildRouteKind = (apiVersion: string, name: string, aliases: readonly string[]): SupportedRouteKind => ({

@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import type { StepSpec } from '../../../src/model/spec.ts';
+import { nginxRouter } from '../../../src/adapters/routers/nginx/nginx.ts';
+import { openshiftRouter } from '../../../src/adapters/routers/openshift.ts';
+import type { KubeObject } from '../../../src/base/kube/objects/objects.ts';
+import type { StepSpec } from '../../../src/base/model/spec.ts';
 import { resolveWeightGranularity } from '../../../src/preflight/weight-granularity.ts';
-import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
-import { openshiftRouter } from '../../../src/routers/openshift.ts';
 import { readSnapshotIntoCache } from '../../conformance/world.ts';
 import { createFakeCluster, type FakeClusterOptions } from '../../fakes/cluster.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
-import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
 import {
   buildNginxIngress,
   buildNginxIngressRef,
   buildNginxPath,
   buildNginxRule,
   buildNginxSnapshot,
-} from '../routers/nginx-ingresses.ts';
-import { buildRouterTarget } from '../routers/routes.ts';
+} from '../adapters/routers/nginx-ingresses.ts';
+import { buildRouterTarget } from '../adapters/routers/routes.ts';
+import { createUnabortedSignal } from '../core/rollout/reconciler/adapters.ts';
 import { stringContainingInOrder } from './input.ts';
 
 const ALLOW_VALUE = 'canary-weight-total';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { BoundQuery, Sample } from '../../../src/model/sample.ts';
-import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
+import type { BoundQuery, Sample } from '../../../src/base/model/sample.ts';
+import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.ts';
 import { readMetricHistory } from '../../../src/preflight/history.ts';
 
 const COMMON_QUERY_FIELDS = {

@@ -1,12 +1,12 @@
 import { expect } from 'vitest';
-import type { Cluster } from '../../../src/ports/cluster.ts';
-import type { Workload } from '../../../src/ports/workload.ts';
+import type { Cluster } from '../../../src/base/ports/cluster.ts';
+import type { Workload } from '../../../src/base/ports/workload.ts';
 import type { PreflightInput } from '../../../src/preflight/context.ts';
 import { createFakeClock } from '../../fakes/clock.ts';
 import { buildTestObservation } from '../../fakes/rollout.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
-import { buildThreeStepPlan } from '../rollout/plan.ts';
-import { createUnabortedSignal, mockSplitRouter, mockWorkload } from '../rollout/reconciler/adapters.ts';
+import { buildThreeStepPlan } from '../core/rollout/plan.ts';
+import { createUnabortedSignal, mockSplitRouter, mockWorkload } from '../core/rollout/reconciler/adapters.ts';
 
 /** A workload that finds the Deployment, with all its pods ready. */
 export const healthyWorkload: Workload = {

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { CallResult } from '../../../src/ports/cluster.ts';
-import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
+import type { CallResult } from '../../../src/base/ports/cluster.ts';
+import type { TrafficRouter } from '../../../src/base/ports/traffic-router.ts';
 import {
   discoverServedRouteKinds,
   listPermissionsToDetectBypassingRoutes,
   withDiscoveryCache,
 } from '../../../src/preflight/path-kinds.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
-import { createUnabortedSignal, mockSplitRouter, SPLIT_ROUTE_REF } from '../rollout/reconciler/adapters.ts';
+import { createUnabortedSignal, mockSplitRouter, SPLIT_ROUTE_REF } from '../core/rollout/reconciler/adapters.ts';
 
 const UNSPLITTABLE_KIND = { apiVersion: 'example.com/v1', kind: 'Plain', plural: 'plains', versions: ['v2', 'v1'] };
 const routerWithUnsplittableKind: TrafficRouter = { ...mockSplitRouter, unsplit: [UNSPLITTABLE_KIND] };

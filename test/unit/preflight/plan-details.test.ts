@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSpec } from '../../../src/model/metric-spec.ts';
-import type { BoundQuery, Sample } from '../../../src/model/sample.ts';
-import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
+import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { BoundQuery, Sample } from '../../../src/base/model/sample.ts';
+import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.ts';
 import { buildPlanDetails, type PlanDetailsInput } from '../../../src/preflight/plan-details.ts';
 import type { PreflightResult } from '../../../src/preflight/preflight.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
-import { COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
-import { buildSplitRoutePlan, mockSplitRouter, mockWorkload } from '../rollout/reconciler/adapters.ts';
-import { generatePodIntervals, intervalsToCounterSample } from '../rollout/stable-history.ts';
+import { COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC } from '../core/rollout/plan.ts';
+import { buildSplitRoutePlan, mockSplitRouter, mockWorkload } from '../core/rollout/reconciler/adapters.ts';
+import { generatePodIntervals, intervalsToCounterSample } from '../core/rollout/stable-history.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const HOUR = 3_600_000;

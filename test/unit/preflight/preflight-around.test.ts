@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createFinding, type Finding } from '../../../src/findings/finding.ts';
+import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
 import {
   createListRef,
   createObjectRef,
@@ -7,12 +7,12 @@ import {
   type KubeObject,
   POD,
   toCacheKey,
-} from '../../../src/kube/objects/objects.ts';
-import type { ClusterCheck } from '../../../src/ports/rule.ts';
-import type { Workload } from '../../../src/ports/workload.ts';
+} from '../../../src/base/kube/objects/objects.ts';
+import type { ClusterCheck } from '../../../src/base/ports/rule.ts';
+import type { Workload } from '../../../src/base/ports/workload.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
 import { type ClusterFaultInjector, createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
-import { buildServiceSelectingApp, buildSplitRoute } from '../rollout/reconciler/adapters.ts';
+import { buildServiceSelectingApp, buildSplitRoute } from '../core/rollout/reconciler/adapters.ts';
 import { buildPreflightInput, healthyWorkload } from './input.ts';
 
 const STATEFUL_SET = { apiVersion: 'apps/v1', kind: 'StatefulSet', plural: 'statefulsets' };

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import type { RouteChoice } from '../../../src/model/spec.ts';
-import type { AccessReviewRequest } from '../../../src/ports/cluster.ts';
-import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
+import type { RouteChoice } from '../../../src/base/model/spec.ts';
+import type { AccessReviewRequest } from '../../../src/base/ports/cluster.ts';
+import type { TrafficRouter } from '../../../src/base/ports/traffic-router.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
-import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
-import { buildSiblingSplitRoute, mockSiblingRouter } from '../rollout/reconciler/sibling-router.ts';
+import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../core/rollout/reconciler/adapters.ts';
+import { buildSiblingSplitRoute, mockSiblingRouter } from '../core/rollout/reconciler/sibling-router.ts';
 import { buildPreflightInput } from './input.ts';
 
 const buildPermission = (group: string, resource: string, verbs: readonly string[]) => ({

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { Spec } from '../../../src/model/spec.ts';
-import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
-import type { RequestedVersion } from '../../../src/ports/workload.ts';
+import type { Spec } from '../../../src/base/model/spec.ts';
+import type { TrafficRouter } from '../../../src/base/ports/traffic-router.ts';
+import type { RequestedVersion } from '../../../src/base/ports/workload.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
-import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
+import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../core/rollout/reconciler/adapters.ts';
 import { buildPreflightInput, healthyWorkload, stringContainingInOrder } from './input.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');

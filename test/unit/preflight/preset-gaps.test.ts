@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { createListRef, type KubeObject, SERVICE, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import type { MetricSpec, PresetSpec } from '../../../src/model/metric-spec.ts';
+import { PRESET_NAMES, PRESETS } from '../../../src/adapters/providers/presets/index.ts';
+import { routers } from '../../../src/adapters/routers/index.ts';
+import { createListRef, type KubeObject, SERVICE, toCacheKey } from '../../../src/base/kube/objects/objects.ts';
+import type { MetricSpec, PresetSpec } from '../../../src/base/model/metric-spec.ts';
+import { ok } from '../../../src/base/util/units.ts';
 import { detectMetricsGaps } from '../../../src/preflight/preset-gaps.ts';
 import { resolvePresets } from '../../../src/preflight/presets.ts';
-import { PRESET_NAMES, PRESETS } from '../../../src/providers/presets/index.ts';
-import { routers } from '../../../src/routers/index.ts';
-import { ok } from '../../../src/util/units.ts';
 import {
   buildNginxIngress,
   buildNginxIngressRef,
   buildNginxPath,
   buildNginxRule,
   NGINX_PREFIX,
-} from '../routers/nginx-ingresses.ts';
-import { buildRouterTarget } from '../routers/routes.ts';
+} from '../adapters/routers/nginx-ingresses.ts';
+import { buildRouterTarget } from '../adapters/routers/routes.ts';
 
 const AUTO: PresetSpec = {
   kind: 'preset',

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { createFinding, type Finding } from '../../../src/findings/finding.ts';
-import { createObjectRef } from '../../../src/kube/objects/objects.ts';
-import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/model/metric-spec.ts';
-import type { Target } from '../../../src/model/target.ts';
-import type { Preset } from '../../../src/ports/preset.ts';
+import { PRESETS } from '../../../src/adapters/providers/presets/index.ts';
+import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
+import { createObjectRef } from '../../../src/base/kube/objects/objects.ts';
+import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/base/model/metric-spec.ts';
+import type { Target } from '../../../src/base/model/target.ts';
+import type { Preset } from '../../../src/base/ports/preset.ts';
+import { ok, problem } from '../../../src/base/util/units.ts';
 import { explainWhyPresetMixesVersions, type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
-import { PRESETS } from '../../../src/providers/presets/index.ts';
-import { ok, problem } from '../../../src/util/units.ts';
-import { stringWithFragments } from '../providers/findings.ts';
-import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
+import { stringWithFragments } from '../adapters/providers/findings.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../core/rollout/plan.ts';
 
 const buildRouteRef = (kind: string, name: string) =>
   createObjectRef({ apiVersion: 'gateway.networking.k8s.io/v1', kind, plural: `${kind.toLowerCase()}s` }, 'shop', name);

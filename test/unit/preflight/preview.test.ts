@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Cohort } from '../../../src/model/traffic.ts';
+import { routers } from '../../../src/adapters/routers/index.ts';
+import type { Cohort } from '../../../src/base/model/traffic.ts';
 import { applyPreviewMirrorAndStickyInputs } from '../../../src/preflight/preview.ts';
-import { routers } from '../../../src/routers/index.ts';
-import { buildRouterTarget } from '../routers/routes.ts';
+import { buildRouterTarget } from '../adapters/routers/routes.ts';
 import { stringContainingInOrder } from './input.ts';
 
 const preview = { kind: 'header', name: 'x-canary', value: 'always' } as const;

@@ -1,26 +1,26 @@
 import { describe, expect, test } from 'vitest';
-import type { RuleId } from '../../../src/findings/catalog/index.ts';
-import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
-import type { Spec } from '../../../src/model/spec.ts';
-import type { Cluster } from '../../../src/ports/cluster.ts';
+import { routers } from '../../../src/adapters/routers/index.ts';
+import { nginxRouter } from '../../../src/adapters/routers/nginx/nginx.ts';
+import type { RuleId } from '../../../src/base/findings/catalog/index.ts';
+import { type KubeObject, toCacheKey } from '../../../src/base/kube/objects/objects.ts';
+import type { Spec } from '../../../src/base/model/spec.ts';
+import type { Cluster } from '../../../src/base/ports/cluster.ts';
+import { problem } from '../../../src/base/util/units.ts';
+import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { type PreflightResult, runPreflight } from '../../../src/preflight/preflight.ts';
-import { routers } from '../../../src/routers/index.ts';
-import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
-import { problem } from '../../../src/util/units.ts';
-import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
-import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../rollout/reconciler/adapters.ts';
-import { withIngressAnnotations } from '../routers/ingresses.ts';
+import { withIngressAnnotations } from '../adapters/routers/ingresses.ts';
 import {
   buildNginxIngress,
   buildNginxIngressRef,
   buildNginxPath,
   buildNginxRule,
   NGINX_PREFIX,
-} from '../routers/nginx-ingresses.ts';
-import { buildRouterTarget } from '../routers/routes.ts';
-import { buildClusterIpService, buildHealthyDeployment } from '../workloads/deployment/world.ts';
+} from '../adapters/routers/nginx-ingresses.ts';
+import { buildRouterTarget } from '../adapters/routers/routes.ts';
+import { buildServiceSelectingApp, buildSplitRoute, mockSplitRouter } from '../core/rollout/reconciler/adapters.ts';
+import { buildClusterIpService, buildHealthyDeployment } from '../core/workloads/deployment/world.ts';
 import { buildPreflightInput } from './input.ts';
 
 const INGRESS = buildNginxIngress(buildNginxIngressRef(), [buildNginxRule('shop.example', buildNginxPath('checkout'))]);

@@ -1,12 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { createFinding } from '../../../src/findings/finding.ts';
-import { createListRef, getCachedList, type KubeObject, type ObjectCache } from '../../../src/kube/objects/objects.ts';
-import type { ClusterCheck, RuleContext } from '../../../src/ports/rule.ts';
+import { createFinding } from '../../../src/base/findings/finding.ts';
+import {
+  createListRef,
+  getCachedList,
+  type KubeObject,
+  type ObjectCache,
+} from '../../../src/base/kube/objects/objects.ts';
+import type { ClusterCheck, RuleContext } from '../../../src/base/ports/rule.ts';
 import { runClusterChecks } from '../../../src/preflight/run-rules.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
-import { buildThreeStepPlan } from '../rollout/plan.ts';
-import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import { buildThreeStepPlan } from '../core/rollout/plan.ts';
+import { createUnabortedSignal } from '../core/rollout/reconciler/adapters.ts';
 import { stringContainingInOrder } from './input.ts';
 
 const GROUP = 'example.com';

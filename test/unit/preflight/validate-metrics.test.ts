@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { createFinding, type Finding } from '../../../src/findings/finding.ts';
-import type { MetricSpec } from '../../../src/model/metric-spec.ts';
-import type { BoundQuery, BucketSeries, Sample } from '../../../src/model/sample.ts';
-import type { Spec } from '../../../src/model/spec.ts';
-import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
+import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
+import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { BoundQuery, BucketSeries, Sample } from '../../../src/base/model/sample.ts';
+import type { Spec } from '../../../src/base/model/spec.ts';
+import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.ts';
+import { formatCount } from '../../../src/base/util/format.ts';
 import { CALIBRATION_HISTORY_MS } from '../../../src/preflight/calibrate-metrics.ts';
 import { validateMetrics } from '../../../src/preflight/validate-metrics.ts';
-import { formatCount } from '../../../src/util/format.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
-import { stringWithFragments } from '../providers/findings.ts';
-import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
-import { createUnabortedSignal, mockWorkload } from '../rollout/reconciler/adapters.ts';
-import { LATENCY_HISTOGRAM_METRIC } from '../rollout/verdict-builders.ts';
+import { stringWithFragments } from '../adapters/providers/findings.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../core/rollout/plan.ts';
+import { createUnabortedSignal, mockWorkload } from '../core/rollout/reconciler/adapters.ts';
+import { LATENCY_HISTOGRAM_METRIC } from '../core/rollout/verdict-builders.ts';
 
 const NOW = 10_000_000;
 const LATENCY_METRIC = { ...LATENCY_HISTOGRAM_METRIC, name: 'slow' };

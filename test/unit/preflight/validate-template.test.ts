@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../../src/kube/objects/objects.ts';
-import type { ManifestObject } from '../../../src/model/spec.ts';
+import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../../src/base/kube/objects/objects.ts';
+import type { ManifestObject } from '../../../src/base/model/spec.ts';
 import { checkPodTemplate } from '../../../src/preflight/validate-references.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
 import { buildTestManifest } from '../../fakes/manifest.ts';
-import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';
+import { createUnabortedSignal } from '../core/rollout/reconciler/adapters.ts';
 import { stringContainingInOrder } from './input.ts';
 
 const buildConfigMap = (name: string, data: Readonly<Record<string, string>> = {}): KubeObject => ({

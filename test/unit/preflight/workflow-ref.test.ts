@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Workflows } from '../../../src/ports/workflows.ts';
+import type { Workflows } from '../../../src/base/ports/workflows.ts';
 import { validateWorkflowsInChecksInput } from '../../../src/preflight/workflows.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 

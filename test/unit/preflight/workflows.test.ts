@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { RuleId } from '../../../src/findings/catalog/index.ts';
-import { createFinding } from '../../../src/findings/finding.ts';
-import type { WorkflowFile } from '../../../src/model/checks.ts';
-import type { Spec } from '../../../src/model/spec.ts';
-import type { WorkflowLookupResult, Workflows } from '../../../src/ports/workflows.ts';
+import type { RuleId } from '../../../src/base/findings/catalog/index.ts';
+import { createFinding } from '../../../src/base/findings/finding.ts';
+import type { WorkflowFile } from '../../../src/base/model/checks.ts';
+import type { Spec } from '../../../src/base/model/spec.ts';
+import type { WorkflowLookupResult, Workflows } from '../../../src/base/ports/workflows.ts';
 import type { PreflightResult } from '../../../src/preflight/preflight.ts';
 import { validateWorkflowsInChecksInput, withWorkflowChecks } from '../../../src/preflight/workflows.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';

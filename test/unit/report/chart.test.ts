@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import { createMetricState } from '../../../src/analysis/metric-state.ts';
-import { addMeasurementToTimeline, addScrapesToTimeline } from '../../../src/analysis/timeline.ts';
-import type { MetricSpec } from '../../../src/model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../../src/model/rollout.ts';
+import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { MetricState, Rollout } from '../../../src/base/model/rollout.ts';
 import {
   addWeightChange,
   MAX_TIMELINE_SLOTS,
   MAX_WEIGHT_CHANGES,
   type WeightChanges,
-} from '../../../src/model/timeline.ts';
+} from '../../../src/base/model/timeline.ts';
+import { createMetricState } from '../../../src/core/analysis/metric-state.ts';
+import { addMeasurementToTimeline, addScrapesToTimeline } from '../../../src/core/analysis/timeline.ts';
 import { buildChartSection } from '../../../src/report/chart/section.ts';
 import { buildReportDocument, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { COMMENT_SIZE_LIMIT, renderReportDocument } from '../../../src/report/document.ts';
 import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import { listChartSources, loadMermaidParser, readCharts } from '../../pictures/mermaid.ts';
-import { roundTripRollout } from '../rollout/state/store-fixture.ts';
-import { LATENCY_HISTOGRAM_METRIC as LATENCY } from '../rollout/verdict-builders.ts';
+import { roundTripRollout } from '../adapters/state/store-fixture.ts';
+import { LATENCY_HISTOGRAM_METRIC as LATENCY } from '../core/rollout/verdict-builders.ts';
 
 const BASE = buildTestRollout();
 const [ERRORS, QUERY] = BASE.plan.metrics;

@@ -1,4 +1,4 @@
-import type { Rollout } from '../../../src/model/rollout.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { promotedRollout, type ReportFixture, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import {

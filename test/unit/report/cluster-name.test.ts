@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { buildWholeInputPosition, createConfigFinding } from '../../../src/findings/position.ts';
-import { buildInvalidConfigRejection, buildRejectedRunOutcome } from '../../../src/model/rejection.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../../../src/base/findings/position.ts';
+import { buildInvalidConfigRejection, buildRejectedRunOutcome } from '../../../src/base/model/rejection.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { formatOtherClusterWarning, type OtherClusterReport } from '../../../src/report/other-cluster.ts';

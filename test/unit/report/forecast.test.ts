@@ -7,7 +7,7 @@ import type {
   MetricForecast,
   MetricPowerAnalysis,
   RegressionFactor,
-} from '../../../src/model/forecast.ts';
+} from '../../../src/base/model/forecast.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildResultOutput } from '../../../src/report/result.ts';
 import { buildTestPlan, toEpochMs } from '../../fakes/rollout.ts';

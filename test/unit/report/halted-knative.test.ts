@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Rollout } from '../../../src/model/rollout.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
+import { createInitialRollout } from '../../../src/core/rollout/machine/start.ts';
 import { renderHaltedRolloutAdvice } from '../../../src/report/halted.ts';
-import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
-import { buildThreeStepPlan } from '../rollout/plan.ts';
-import { knativeTarget } from '../routers/knative-services.ts';
+import { knativeTarget } from '../adapters/routers/knative-services.ts';
+import { buildThreeStepPlan } from '../core/rollout/plan.ts';
 
 const renderHaltedAdvice = (changes: Partial<Rollout>): string =>
   renderHaltedRolloutAdvice({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MetricSpec } from '../../../src/model/metric-spec.ts';
+import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
 import { describeUserImpact } from '../../../src/report/harm.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { rolledBackRollout } from '../../fakes/report-fixtures.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { Rollout } from '../../../src/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { describeBypassTraffic } from '../../../src/core/rollout/machine/bypass-traffic.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline } from '../../../src/report/headline.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
-import { describeBypassTraffic } from '../../../src/rollout/machine/bypass-traffic.ts';
 import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';
 import { buildPlannedFixture } from './open-rollout-fixtures.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { buildWholeInputPosition, createConfigFinding } from '../../../src/findings/position.ts';
-import type { JournalEntry } from '../../../src/model/journal.ts';
+import { buildWholeInputPosition, createConfigFinding } from '../../../src/base/findings/position.ts';
+import type { JournalEntry } from '../../../src/base/model/journal.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { REPORT_FIXTURES, rolledBackRollout } from '../../fakes/report-fixtures.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { createFinding } from '../../../src/findings/finding.ts';
-import { findPermanentStartFailure } from '../../../src/kube/objects/pod-start.ts';
-import { buildRejectionFromFindings } from '../../../src/model/rejection.ts';
+import { createFinding } from '../../../src/base/findings/finding.ts';
+import { findPermanentStartFailure } from '../../../src/base/kube/objects/pod-start.ts';
+import { buildRejectionFromFindings } from '../../../src/base/model/rejection.ts';
+import { shortenMessage } from '../../../src/base/util/shorten.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
-import { shortenMessage } from '../../../src/util/shorten.ts';
 import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
 
 const image = `123456789012.dkr.ecr.eu-central-1.amazonaws.com/acme/checkout:${'f3a91c2b'.repeat(5)}`;

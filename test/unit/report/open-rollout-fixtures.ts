@@ -1,6 +1,6 @@
-import type { Plan } from '../../../src/model/plan.ts';
-import type { Rollout } from '../../../src/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
+import type { Plan } from '../../../src/base/model/plan.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
 import { promotedRollout, type ReportFixture, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import {
   buildStepRecord,

@@ -1,10 +1,10 @@
-import type { RecordedCommand } from '../../../src/model/command.ts';
-import type { RolloutEntry, RunOutcome } from '../../../src/model/outcome.ts';
-import type { Plan, PlannedStep } from '../../../src/model/plan.ts';
-import type { ReasonCode } from '../../../src/model/reason.ts';
-import type { Rollout } from '../../../src/model/rollout.ts';
-import type { RolloutPolicy } from '../../../src/model/spec.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
+import type { RecordedCommand } from '../../../src/base/model/command.ts';
+import type { RolloutEntry, RunOutcome } from '../../../src/base/model/outcome.ts';
+import type { Plan, PlannedStep } from '../../../src/base/model/plan.ts';
+import type { ReasonCode } from '../../../src/base/model/reason.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
+import type { RolloutPolicy } from '../../../src/base/model/spec.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
 import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import {
   buildStepRecord,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Target } from '../../../src/model/target.ts';
+import type { Target } from '../../../src/base/model/target.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';

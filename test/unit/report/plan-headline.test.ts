@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { createFinding, type Finding } from '../../../src/findings/finding.ts';
-import { withRollbackRisk } from '../../../src/findings/rollback-risk.ts';
-import type { Plan } from '../../../src/model/plan.ts';
+import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
+import { withRollbackRisk } from '../../../src/base/findings/rollback-risk.ts';
+import type { Plan } from '../../../src/base/model/plan.ts';
 import { inlineTextToMarkdown } from '../../../src/report/inline.ts';
 import { buildPlanHeadline } from '../../../src/report/plan-headline.ts';
-import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
+import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../core/rollout/plan.ts';
 
 const buildWarning = (code: Finding['code']): Finding => createFinding('rbac-unreadable', '', '', null, { code });
 const HARMLESS_WARNINGS = Array.from({ length: 4 }, () => buildWarning('policy-mismatch'));

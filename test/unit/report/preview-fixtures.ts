@@ -1,4 +1,4 @@
-import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
 import type { ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import { buildPlanWithPolicy, toRunningReportFixture } from './open-rollouts.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSpec } from '../../../src/model/metric-spec.ts';
-import type { Target } from '../../../src/model/target.ts';
-import { hasSyntaxError, parseSyntaxTree } from '../../../src/promql/tree.ts';
+import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
+import type { Target } from '../../../src/base/model/target.ts';
+import { hasSyntaxError, parseSyntaxTree } from '../../../src/base/promql/tree.ts';
 import { buildPastableQueries } from '../../../src/report/queries.ts';
 import { buildTestPlan } from '../../fakes/rollout.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { RunOutcome } from '../../../src/model/outcome.ts';
-import type { Rollout } from '../../../src/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
+import type { RunOutcome } from '../../../src/base/model/outcome.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
 import { formatJournalEntryLines } from '../../../src/report/console.ts';
 import {
   buildActionOutputs,

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSpec } from '../../../src/model/metric-spec.ts';
+import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
 import {
   FAILED_KEY,
   LATENCY_SUM_KEY,
   REQUESTS_KEY,
   type RouteCounts,
   toRouteCountKey,
-} from '../../../src/model/readings.ts';
+} from '../../../src/base/model/readings.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { describeAffectedRoutes } from '../../../src/report/responses.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';

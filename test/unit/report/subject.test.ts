@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { createObjectRef } from '../../../src/kube/objects/objects.ts';
-import { collectConfigChanges } from '../../../src/model/config-changes.ts';
+import { routeKinds } from '../../../src/adapters/routers/index.ts';
+import { createObjectRef } from '../../../src/base/kube/objects/objects.ts';
+import { collectConfigChanges } from '../../../src/base/model/config-changes.ts';
 import { describeReleasedVersion, isStableOnNewVersion, listRouteDisplayNames } from '../../../src/report/subject.ts';
-import { routeKinds } from '../../../src/routers/index.ts';
 import { buildTestObservation, buildTestPlan, buildTestRollout } from '../../fakes/rollout.ts';
 
 const { target } = buildTestPlan();

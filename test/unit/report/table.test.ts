@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { StepRecord } from '../../../src/model/rollout.ts';
+import type { StepRecord } from '../../../src/base/model/rollout.ts';
 import { renderStepTable } from '../../../src/report/table.ts';
 import { buildStepRecord, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Rollout } from '../../../src/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/model/traffic.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
+import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { rolledBackRollout } from '../../fakes/report-fixtures.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { StepMetric } from '../../../src/model/rollout.ts';
+import type { StepMetric } from '../../../src/base/model/rollout.ts';
 import { buildResultOutput } from '../../../src/report/result.ts';
 import { renderStepTable } from '../../../src/report/table.ts';
 import { buildErrorStepMetric, buildStepRecord, buildTestRollout } from '../../fakes/rollout.ts';

@@ -1,4 +1,4 @@
-import type { RequestedCheck } from '../../../src/model/checks.ts';
+import type { RequestedCheck } from '../../../src/base/model/checks.ts';
 import { type ReportFixture, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import { buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import { toFinishedReportFixture, toRunningReportFixture } from './open-rollouts.ts';

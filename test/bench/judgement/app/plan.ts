@@ -1,22 +1,22 @@
 // Builds a rollout plan with the real pre-flight, `preset: auto` and the default inputs. Prometheus is queried in
 // process, without HTTP.
 
-import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../../src/kube/objects/objects.ts';
-import { DEFAULT_WEIGHTS } from '../../../../src/model/default-weights.ts';
-import type { Plan } from '../../../../src/model/plan.ts';
-import type { VersionStatus } from '../../../../src/model/rollout.ts';
-import type { Spec } from '../../../../src/model/spec.ts';
-import { buildStickyCookie } from '../../../../src/model/sticky.ts';
-import type { Target } from '../../../../src/model/target.ts';
-import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts';
-import type { Workload } from '../../../../src/ports/workload.ts';
+import { PRESETS } from '../../../../src/adapters/providers/presets/index.ts';
+import { createProviderFromQueryRunner } from '../../../../src/adapters/providers/prometheus/index.ts';
+import type { RunQuery } from '../../../../src/adapters/providers/prometheus/response.ts';
+import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../../src/base/kube/objects/objects.ts';
+import { DEFAULT_WEIGHTS } from '../../../../src/base/model/default-weights.ts';
+import type { Plan } from '../../../../src/base/model/plan.ts';
+import type { VersionStatus } from '../../../../src/base/model/rollout.ts';
+import type { Spec } from '../../../../src/base/model/spec.ts';
+import { buildStickyCookie } from '../../../../src/base/model/sticky.ts';
+import type { Target } from '../../../../src/base/model/target.ts';
+import type { MetricsProvider } from '../../../../src/base/ports/metrics-provider.ts';
+import type { Workload } from '../../../../src/base/ports/workload.ts';
+import { ok } from '../../../../src/base/util/units.ts';
+import { buildRolloutPlan } from '../../../../src/core/rollout/machine/make-plan.ts';
+import { deploymentWorkload } from '../../../../src/core/workloads/deployment/index.ts';
 import { validateMetrics } from '../../../../src/preflight/validate-metrics.ts';
-import { PRESETS } from '../../../../src/providers/presets/index.ts';
-import { createProviderFromQueryRunner } from '../../../../src/providers/prometheus/index.ts';
-import type { RunQuery } from '../../../../src/providers/prometheus/response.ts';
-import { buildRolloutPlan } from '../../../../src/rollout/machine/make-plan.ts';
-import { ok } from '../../../../src/util/units.ts';
-import { deploymentWorkload } from '../../../../src/workloads/deployment/index.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import { evaluatePromql } from '../../../sandbox/prometheus/promql.ts';
 import type { SeriesStore } from '../../../sandbox/prometheus/samples.ts';

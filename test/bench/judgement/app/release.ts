@@ -2,25 +2,25 @@
 // is fast enough for the thousands of releases needed to measure a false positive rate. `bench:releases` runs whole
 // releases.
 
-import { getMetricCalibration } from '../../../../src/analysis/comparison/verdict.ts';
-import type { Reason } from '../../../../src/model/reason.ts';
-import type { Observation, Rollout } from '../../../../src/model/rollout.ts';
-import { getStickyRound } from '../../../../src/model/sticky-round.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/model/traffic.ts';
-import { describeWaitForMetricsAtWeight } from '../../../../src/rollout/machine/first-scrape.ts';
-import { recordMetricSamples } from '../../../../src/rollout/machine/metrics.ts';
-import { findDoubtToRecheck, finishRecheck, startRecheck } from '../../../../src/rollout/machine/recheck.ts';
-import { enterStageByName } from '../../../../src/rollout/machine/stage.ts';
-import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
+import type { Reason } from '../../../../src/base/model/reason.ts';
+import type { Observation, Rollout } from '../../../../src/base/model/rollout.ts';
+import { getStickyRound } from '../../../../src/base/model/sticky-round.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
+import { describeWaitForMetricsAtWeight } from '../../../../src/core/rollout/machine/first-scrape.ts';
+import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
+import { findDoubtToRecheck, finishRecheck, startRecheck } from '../../../../src/core/rollout/machine/recheck.ts';
+import { enterStageByName } from '../../../../src/core/rollout/machine/stage.ts';
+import { createInitialRollout } from '../../../../src/core/rollout/machine/start.ts';
 import {
   findMetricFailure,
   hasSuspectMetric,
   isStepClockStopped,
   listReasonsStepMustWait,
-} from '../../../../src/rollout/machine/step-gate.ts';
-import { updateStepRecord } from '../../../../src/rollout/machine/steps.ts';
-import { bindMetricQueries } from '../../../../src/rollout/reconciler/sampling.ts';
-import { ALL_TRAFFIC } from '../../../../src/util/units.ts';
+} from '../../../../src/core/rollout/machine/step-gate.ts';
+import { updateStepRecord } from '../../../../src/core/rollout/machine/steps.ts';
+import { bindMetricQueries } from '../../../../src/core/rollout/reconciler/sampling.ts';
 import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
 import { getScrapeIntervalMs } from '../../../sandbox/app/release.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
@@ -128,7 +128,7 @@ const enterBakeStage = (rollout: Rollout, step: number, now: number): Rollout =>
 const enterFullLoadStage = (rollout: Rollout, now: number): Rollout =>
   enterStageByName(enterStageByName({ ...rollout, phase: 'promoting' }, 'all-traffic', now), 'full-load', now);
 
-/** Samples the metrics once, and advances the step's clock as src/rollout/machine/decide.ts does. */
+/** Samples the metrics once, and advances the step's clock as src/core/rollout/machine/decide.ts does. */
 const pollMetricsOnce = async (
   rollout: Rollout,
   scenario: Scenario,

@@ -18,7 +18,7 @@ const runRouterUnitTests = async (folder: string): Promise<unknown> => {
     REPOSITORY_ROOT,
     '--project',
     'units',
-    'test/unit/routers',
+    'test/unit/adapters/routers',
     '--reporter',
     'json',
     '--outputFile',

@@ -11,7 +11,7 @@ import {
 import { ALB_UNANSWERED_METRIC } from '../../../sandbox/stores/usages.ts';
 import type { RealMetricsProvider } from './real.ts';
 
-const RECORDINGS_FOLDER = join(import.meta.dirname, '../../../unit/providers/vendors/recorded');
+const RECORDINGS_FOLDER = join(import.meta.dirname, '../../../integration/providers/recorded');
 
 const buildErrorsMetricInput = (text: string) => ({
   metrics: JSON.stringify([{ name: 'errors', requests: text, failures: text }]),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { createSecretFragmentRedactor } from '../../../../src/base/util/redact.ts';
 import { listKubeconfigSecrets } from '../../../../src/config/secrets/kubeconfig-secrets.ts';
 import { listInputSecrets, selectSecretsForSubstringMasking } from '../../../../src/config/secrets/secrets.ts';
-import { createSecretFragmentRedactor } from '../../../../src/util/redact.ts';
 
 const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
 const listMaskedValues = (kubeconfig: string): readonly string[] => listInputSecrets({ kubeconfig });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createSecretMasker, type SecretMasker } from '../../../../src/config/secrets/masker.ts';
-import { parseHelmCommand } from '../../../../src/whole-release/helm/command.ts';
+import { parseHelmCommand } from '../../../../src/releases/whole-release/helm/command.ts';
 
 const buildSecret = (data: Record<string, string>) => ({
   apiVersion: 'v1',

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { DEFAULT_CONFIG_PATHS, findWorkspacePathProblem } from '../../../../src/config/text/path.ts';
-import type { Position } from '../../../../src/findings/finding.ts';
+import type { Position } from '../../../../src/base/findings/finding.ts';
 import {
   buildWholeInputPosition,
   createConfigFinding,
   formatFindingWithPosition,
-} from '../../../../src/findings/position.ts';
+} from '../../../../src/base/findings/position.ts';
+import { DEFAULT_CONFIG_PATHS, findWorkspacePathProblem } from '../../../../src/config/text/path.ts';
 
 describe('the path of the config file', () => {
   test.each([...DEFAULT_CONFIG_PATHS, 'canary.yml', './deploy/canary.yml', 'a/..b/c.yml', 'déploiement/canary.yml'])(

@@ -1,0 +1,223 @@
+import { listKubeconfigCredentials } from '../../base/kube/kubeconfig/credentials.ts';
+import type { KubeconfigProblem } from '../../base/kube/kubeconfig/document.ts';
+import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../../base/kube/kubeconfig/load.ts';
+import type { LocalFault } from '../../base/ports/cluster.ts';
+import { readJwtExpiry } from '../../base/util/jwt.ts';
+import { createSecretRedactor } from '../../base/util/redact.ts';
+import { ok, type Result } from '../../base/util/units.ts';
+import {
+  createCredentialReader,
+  readCertificateExpiry,
+  registerCredentialProvider,
+  runPluginInteractively,
+} from './credentials.ts';
+import type { ApiCall, ApiResponse } from './transport.ts';
+import { fetchApiResponse, TooLargeError, TransportError } from './transport.ts';
+
+// Sends API requests with retries, and reloads the kubeconfig when credentials expire.
+
+const REQUEST_TIMEOUT_MS = 10_000;
+const MAX_READ_ATTEMPTS = 3;
+/** The backoff before the first retry. It triples with each further retry. */
+const INITIAL_BACKOFF_MS = 200;
+/**
+ * If the API server's `Retry-After` is longer than this, the request is not retried here, and the caller decides
+ * whether to wait.
+ */
+const MAX_RETRY_AFTER_MS = 2_000;
+/**
+ * This long before its credentials expire, the kubeconfig starts to be reloaded every `RELOAD_INTERVAL_MS`, because
+ * another process may have written new credentials to it.
+ */
+const RELOAD_EARLY_MS = 60_000;
+const RELOAD_INTERVAL_MS = 30_000;
+
+export interface ClusterOptions extends KubeconfigOptions {
+  readonly userAgent: string;
+  /** Called for every request, including retries. `proxied` requests are forwarded to a Service or pod. */
+  readonly onRequest?: (kind: 'api' | 'proxied') => void;
+  /** The timeout of each request attempt. The default is 10s. */
+  readonly deadlineMs?: number;
+  /** True if a user is at the terminal, so the first run of a credential plugin may prompt. Renewals never prompt. */
+  readonly isInteractive?: boolean;
+}
+
+export type SendOutcome =
+  | { readonly kind: 'answer'; readonly answer: ApiResponse }
+  | {
+      readonly kind: 'unreachable';
+      readonly message: string;
+      readonly isTooLarge?: true;
+      readonly transient: boolean;
+      readonly local?: LocalFault;
+    };
+
+export interface ApiSession {
+  readonly loaded: LoadedKubeconfig;
+  /**
+   * The credentials' expiry time in epoch milliseconds. Null if it is unknown, or if the credentials renew themselves.
+   */
+  readonly expiresAt: number | null;
+  readonly redact: (text: string) => string;
+}
+
+export interface ApiSender {
+  session(): ApiSession;
+  /**
+   * Sends an API request, and never rejects. Reads are retried. After a 401, the kubeconfig is reloaded and the request
+   * is resent once.
+   */
+  send(call: ApiCall, signal: AbortSignal): Promise<SendOutcome>;
+}
+
+export const createApiRequestSender = (options: ClusterOptions): Result<ApiSender, KubeconfigProblem> => {
+  const initialSession = createApiSession(options, options.isInteractive);
+  if (!initialSession.ok) return initialSession;
+  let session = initialSession.value;
+  let reloadAt = 0;
+  // Another job on this machine may switch the kubeconfig's current context. A reload is accepted only if it has the
+  // same API server, so that a rollout stays in its cluster.
+  const { server, context } = session.loaded;
+  const reloadKubeconfig = (): void => {
+    const sameContextSession = createApiSession({ ...options, context });
+    const reloadedSession = sameContextSession.ok ? sameContextSession : createApiSession(options);
+    if (reloadedSession.ok && reloadedSession.value.loaded.server === server) session = reloadedSession.value;
+    reloadAt = Date.now() + RELOAD_INTERVAL_MS;
+  };
+  const sendWithCredentialReload = async (call: ApiCall, signal: AbortSignal): Promise<SendOutcome> => {
+    const expiresSoon = session.expiresAt !== null && Date.now() > session.expiresAt - RELOAD_EARLY_MS;
+    if (expiresSoon && Date.now() > reloadAt) reloadKubeconfig();
+    const usedSession = session;
+    const outcome = await sendRequestOnce(call, usedSession, options, signal);
+    if (outcome.kind !== 'answer' || outcome.answer.status !== 401) return outcome;
+    // If several concurrent requests get a 401, only the first reloads the kubeconfig.
+    if (session === usedSession) reloadKubeconfig();
+    // A 401 means that the API server did not process the request, so even a write is safe to resend.
+    return session === usedSession ? outcome : sendRequestOnce(call, session, options, signal);
+  };
+  return ok({
+    session: () => session,
+    send: (call, signal) => {
+      const isRetryable = (call.method === 'GET' || call.isReadOnly === true) && call.isSingleAttempt !== true;
+      if (!isRetryable) return sendWithCredentialReload(call, signal);
+      return sendWithRetries(sendWithCredentialReload, call, signal, options.deadlineMs ?? REQUEST_TIMEOUT_MS);
+    },
+  });
+};
+
+/**
+ * Loads the kubeconfig, and prepares its credentials for API requests. The session has an expiry time only with a
+ * static token or client certificate. An exec plugin or a token file keeps supplying new credentials.
+ */
+const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<ApiSession, KubeconfigProblem> => {
+  const result = loadKubeconfig(options);
+  if (!result.ok) return result;
+  const kubeconfig = result.value;
+  const secrets = new Set(kubeconfig.secrets);
+  if (kubeconfig.renewableCredential !== null) {
+    const initialCredential =
+      mayPrompt && kubeconfig.renewableCredential.kind === 'exec'
+        ? runPluginInteractively(kubeconfig.renewableCredential, options.environment)
+        : null;
+    const readCredential = createCredentialReader(
+      kubeconfig.renewableCredential,
+      options.environment,
+      Date.now,
+      initialCredential,
+    );
+    registerCredentialProvider(kubeconfig, async () => {
+      const credential = await readCredential();
+      for (const secret of listKubeconfigCredentials({ token: credential.token, key: credential.key }))
+        secrets.add(secret);
+      return credential;
+    });
+  }
+  return ok({
+    loaded: kubeconfig,
+    expiresAt: getStaticCredentialExpiry(kubeconfig),
+    redact: (text) => createSecretRedactor([...secrets])(text),
+  });
+};
+
+const getStaticCredentialExpiry = ({ config, renewableCredential }: LoadedKubeconfig): number | null => {
+  if (renewableCredential !== null) return null;
+  const user = config.getCurrentUser();
+  if (user?.token) return readJwtExpiry(user.token);
+  return user?.certData ? readCertificateExpiry(Buffer.from(user.certData, 'base64')) : null;
+};
+
+/**
+ * Describes when the kubeconfig's credentials expired, or returns null if they are not known to have expired. The API
+ * server itself reports only "Unauthorized".
+ */
+const describeExpiredCredentials = ({ expiresAt }: ApiSession): string | null => {
+  const expiry = new Date(expiresAt ?? Number.NaN);
+  return expiry.getTime() <= Date.now()
+    ? `The kubeconfig's credentials expired on ${expiry.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Update the secret with new credentials`
+    : null;
+};
+
+const sendRequestOnce = async (
+  call: ApiCall,
+  session: ApiSession,
+  options: ClusterOptions,
+  signal: AbortSignal,
+): Promise<SendOutcome> => {
+  options.onRequest?.(/\/(?:services|pods)\/[^/]+\/proxy\//.test(call.path) ? 'proxied' : 'api');
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? REQUEST_TIMEOUT_MS)]);
+  try {
+    const response = await fetchApiResponse(session.loaded, call, options.userAgent, deadline);
+    const authHint = describeExpiredCredentials(session) ?? session.loaded.authHint;
+    return {
+      kind: 'answer',
+      answer: response.status === 401 && authHint !== null ? { ...response, authHint } : response,
+    };
+  } catch (error) {
+    const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
+    const message = session.redact(`${session.loaded.server}: ${reason.message}`);
+    const { transient, local } = reason;
+    const isTooLarge = reason instanceof TooLargeError;
+    return { kind: 'unreachable', message, transient, ...(local && { local }), ...(isTooLarge && { isTooLarge }) };
+  }
+};
+
+/** Retries transient failures with backoff, and returns the outcome of the last attempt. */
+const sendWithRetries = async (
+  send: (call: ApiCall, signal: AbortSignal) => Promise<SendOutcome>,
+  call: ApiCall,
+  signal: AbortSignal,
+  deadlineMs: number,
+): Promise<SendOutcome> => {
+  const giveUpAt = Date.now() + deadlineMs;
+  for (let attempt = 1; ; attempt += 1) {
+    const outcome = await send(call, signal);
+    const waitMs = getRetryDelayMs(outcome);
+    const isLastAttempt = attempt === MAX_READ_ATTEMPTS || Date.now() >= giveUpAt;
+    if (waitMs === null || isLastAttempt || signal.aborted) return outcome;
+    await sleepUnlessAborted(Math.max(waitMs, INITIAL_BACKOFF_MS * 3 ** (attempt - 1)), signal);
+  }
+};
+
+/**
+ * Returns the delay that the API server requests before a retry, or 0 if it requests none. Returns null if the read
+ * should not be retried.
+ */
+const getRetryDelayMs = (outcome: SendOutcome): number | null => {
+  if (outcome.kind === 'unreachable') return outcome.transient ? 0 : null;
+  const { status, retryAfterMs } = outcome.answer;
+  if (status !== 429 && status < 500) return null;
+  const waitMs = retryAfterMs ?? 0;
+  return waitMs > MAX_RETRY_AFTER_MS ? null : waitMs;
+};
+
+/** The sleep ends early, without an error, if the signal aborts. */
+const sleepUnlessAborted = (waitMs: number, signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    const timer = setTimeout(finishSleep, waitMs);
+    function finishSleep(): void {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', finishSleep);
+      resolve();
+    }
+    signal.addEventListener('abort', finishSleep, { once: true });
+  });

@@ -1,0 +1,193 @@
+// Sends a single HTTP request to the API server.
+
+import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
+import { type RequestOptions, request as requestHttps } from 'node:https';
+import type { LoadedKubeconfig } from '../../base/kube/kubeconfig/load.ts';
+import type { LocalFault } from '../../base/ports/cluster.ts';
+import { parseRetryAfter } from '../../base/util/retry-after.ts';
+import { CredentialError } from './credentials.ts';
+
+/**
+ * The size limit for an API response. Only an unrealistic response exceeds it, such as a list page of 500 objects of 1
+ * MiB each.
+ */
+const MAX_BODY_BYTES = 64 * 1024 * 1024;
+/**
+ * An idle connection to the API server is closed after this long. API servers and load balancers have longer idle
+ * timeouts, so no request is sent on a connection that they are about to close.
+ */
+const IDLE_CONNECTION_TIMEOUT_MS = 20_000;
+
+export interface ApiCall {
+  readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  /** The request path, including the query string. */
+  readonly path: string;
+  readonly contentType: string | null;
+  readonly body: string | null;
+  readonly accept: string;
+  /** True for a POST that changes nothing, such as an access review. It is retried like a GET. */
+  readonly isReadOnly?: true;
+  /** True if the request is never retried, because the next poll follows soon anyway. */
+  readonly isSingleAttempt?: true;
+  readonly maxResponseBytes?: number;
+  /** Extra headers for the proxied backend. The client's own headers take precedence. */
+  readonly headers?: readonly (readonly [name: string, value: string])[];
+}
+
+export const buildApiGetRequest = (path: string, accept = 'application/json'): ApiCall => ({
+  method: 'GET',
+  path,
+  contentType: null,
+  body: null,
+  accept,
+});
+
+export interface ApiResponse {
+  /** For a 401, a hint about the likely problem with this type of credential. */
+  readonly authHint?: string;
+  readonly status: number;
+  readonly body: string;
+  readonly retryAfterMs: number | null;
+}
+
+/** The request got no HTTP response. The error message contains no credentials. */
+export class TransportError extends Error {
+  /** True if retrying the request may help. */
+  readonly transient: boolean;
+  readonly local: LocalFault | undefined;
+  constructor(message: string, transient: boolean, local?: LocalFault) {
+    super(message);
+    this.name = 'TransportError';
+    this.transient = transient;
+    this.local = local;
+  }
+}
+
+export class TooLargeError extends TransportError {}
+
+class ResetError extends TransportError {}
+
+/** True if the other side closed an established connection before its response was complete. */
+export const isConnectionReset = (error: unknown): boolean => error instanceof ResetError;
+
+/**
+ * Sends one request with the TLS, authentication and proxy settings of @kubernetes/client-node. Throws a TransportError
+ * if no response arrives.
+ */
+export const fetchApiResponse = async (
+  kubeconfig: LoadedKubeconfig,
+  call: ApiCall,
+  userAgent: string,
+  signal: AbortSignal,
+): Promise<ApiResponse> => {
+  const response = await openApiResponseStream(kubeconfig, call, userAgent, signal);
+  try {
+    const body = await readResponseText(response, call.maxResponseBytes ?? MAX_BODY_BYTES);
+    const retryAfter = response.headers['retry-after'] ?? null;
+    return { status: response.statusCode ?? 0, body, retryAfterMs: parseRetryAfter(retryAfter, Date.now()) };
+  } catch (error) {
+    throw asTransportError(error, signal);
+  }
+};
+
+/** Sends a request and returns the response with its body unread, so that a watch can stream it. */
+export const openApiResponseStream = async (
+  kubeconfig: LoadedKubeconfig,
+  call: ApiCall,
+  userAgent: string,
+  signal: AbortSignal,
+): Promise<IncomingMessage> => {
+  try {
+    const options = await buildRequestOptions(kubeconfig, call, userAgent, signal);
+    const url = new URL(kubeconfig.server + call.path);
+    return await new Promise<IncomingMessage>((resolve, reject) => {
+      const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, resolve);
+      request.on('error', reject);
+      request.end(call.body ?? undefined);
+    });
+  } catch (error) {
+    throw asTransportError(error, signal);
+  }
+};
+
+const buildRequestOptions = async (
+  kubeconfig: LoadedKubeconfig,
+  call: ApiCall,
+  userAgent: string,
+  signal: AbortSignal,
+): Promise<RequestOptions> => {
+  // `timeout` closes only idle connections. An active request is limited by the abort signal instead.
+  const options: RequestOptions = { timeout: IDLE_CONNECTION_TIMEOUT_MS };
+  await kubeconfig.config.applyToHTTPSOptions(options);
+  signal.throwIfAborted();
+  if (typeof options.agent === 'object') configureHttpAgent(options.agent, options);
+  const lengthHeader = call.body === null ? {} : { 'Content-Length': String(Buffer.byteLength(call.body)) };
+  const typeHeader = call.contentType === null ? {} : { 'Content-Type': call.contentType };
+  const headers = {
+    ...Object.fromEntries(call.headers ?? []),
+    ...options.headers,
+    ...kubeconfig.headers,
+    Accept: call.accept,
+    'User-Agent': userAgent,
+    ...typeHeader,
+    ...lengthHeader,
+  };
+  return { ...options, method: call.method, headers, signal };
+};
+
+/**
+ * Enables keep-alive and updates the client certificate on the HTTP agent of @kubernetes/client-node. By default that
+ * agent closes each connection after a request, and keeps its first certificate even if a plugin renews it. Node pools
+ * connections separately for each certificate, so a renewed certificate gets new connections.
+ */
+const configureHttpAgent = (agent: Agent, { cert, key }: RequestOptions): void => {
+  Object.assign(agent, { keepAlive: true });
+  const hasClientCertificate = cert !== undefined && key !== undefined;
+  if (hasClientCertificate && 'options' in agent) Object.assign(agent.options ?? {}, { cert, key });
+};
+
+const readResponseText = async (response: IncomingMessage, maxBytes: number): Promise<string> => {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of response) {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size > maxBytes) throw new TooLargeError(`the response is larger than ${maxBytes / 1024 / 1024} MiB`, false);
+  }
+  return Buffer.concat(chunks).toString('utf8');
+};
+
+const LEGACY_AUTH_PROVIDER =
+  'the kubeconfig uses an `auth-provider`, which returned no token and which kubectl no longer supports; regenerate the kubeconfig with `gke-gcloud-auth-plugin` (GKE) or `kubelogin` (AKS)';
+
+const asTransportError = (error: unknown, signal: AbortSignal): TransportError => {
+  if (error instanceof TransportError) return error;
+  if (error instanceof CredentialError)
+    return new TransportError(error.message, false, error.isFromPlugin ? 'credential-plugin' : undefined);
+  if (signal.aborted) {
+    const isDeadline = signal.reason instanceof DOMException && signal.reason.name === 'TimeoutError';
+    return new TransportError(isDeadline ? 'the request timed out' : 'the request was cancelled', isDeadline);
+  }
+  if (!(error instanceof Error)) return new TransportError('the connection failed', true);
+  // The original error is not shown because it contains the auth provider's whole command (client-node 2.0.1,
+  // gcp_auth.js and azure_auth.js).
+  if (/^(?:Failed to refresh token|Token is expired)/.test(error.message))
+    return new TransportError(LEGACY_AUTH_PROVIDER, false);
+  const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
+  if (/CERT|SIGNATURE/.test(code))
+    return new TransportError(`the server's certificate is not trusted (${code})`, false);
+  // Node's error is not shown because it quotes the path, and users sometimes paste the private key where its path
+  // belongs.
+  if (code === 'ENOENT' || 'path' in error) {
+    return new TransportError(
+      `a file referenced by the kubeconfig cannot be read (${code}); \`kubectl config view --raw --flatten --minify\` prints a self-contained kubeconfig, and inline content needs a key ending in \`-data\`, such as \`certificate-authority-data\``,
+      false,
+      'kubeconfig-file',
+    );
+  }
+  if (error.message.startsWith('Bad response: ')) {
+    return new TransportError(`the proxy refused to connect (${error.message.slice(14)})`, false);
+  }
+  if (code === 'ECONNRESET') return new ResetError(error.message || code, true);
+  return new TransportError(error.message || code || 'the connection failed', true);
+};

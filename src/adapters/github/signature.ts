@@ -1,0 +1,97 @@
+import { computeShortHash } from '../../base/kube/objects/fencing-tokens.ts';
+import type { RunContext } from './context.ts';
+
+/**
+ * A hidden line in a pull request comment that identifies the cluster and the run that wrote it. Without this line, two
+ * clusters without a `cluster-name` would overwrite each other's comment about the same Deployment. The line holds only
+ * hashes, and is untrusted when it is read back.
+ */
+export interface CommentSignature {
+  /**
+   * The hash that identifies the cluster. Null if the cluster is unknown, in which case the run writes no signature.
+   */
+  readonly cluster: string | null;
+  readonly commit: string;
+  /** A hash of the workflow and the event that triggered it. */
+  readonly flow: string;
+}
+
+export const createCommentSignature = (
+  cluster: string | null,
+  { sha, workflowUrl, event }: RunContext,
+): CommentSignature => ({
+  cluster,
+  commit: computeShortHash(sha ?? ''),
+  flow: computeShortHash(`${workflowUrl ?? ''} ${event}`),
+});
+
+export const formatCommentSignatureLines = ({ cluster, commit, flow }: CommentSignature): readonly string[] =>
+  cluster === null ? [] : [`<!-- canary-rollout-by:${cluster}/${commit}/${flow} -->`];
+
+const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f]{10})\/([0-9a-f]{10}) -->$/;
+
+/**
+ * Parses the signature on a comment's second line. Returns null for an unsigned comment, such as one from an earlier
+ * version of the action.
+ */
+export const parseCommentSignature = (body: string): CommentSignature | null => {
+  const [, cluster, commit, flow] = SIGNATURE_LINE_PATTERN.exec(body.split(/\r?\n/, 2)[1] ?? '') ?? [];
+  return cluster === undefined || commit === undefined || flow === undefined ? null : { cluster, commit, flow };
+};
+
+interface SignedComment {
+  readonly signature: CommentSignature | null;
+}
+
+/**
+ * True if the same workflow wrote the pull request comment for another commit, which makes the comment obsolete. The
+ * cluster hashes are not compared, because a cluster that is recreated for each run gets a new hash each time.
+ */
+const isCommentAboutEarlierCommit = (otherSignature: CommentSignature, ownSignature: CommentSignature): boolean =>
+  otherSignature.flow === ownSignature.flow && otherSignature.commit !== ownSignature.commit;
+
+/**
+ * Selects the pull request comment that this run may edit, or returns null if the run must create one. A run that
+ * cannot identify its cluster does not edit another run's comment about the same commit.
+ *
+ * `currentComment` is the comment that this run last wrote, in its latest state. If another cluster has overwritten it,
+ * comments about earlier commits are not reused, because the overwritten comment may look like one.
+ */
+export const selectCommentToEdit = <Comment extends SignedComment>(
+  comments: readonly Comment[],
+  ownSignature: CommentSignature,
+  currentComment: Comment | null,
+): Comment | null => {
+  if (
+    currentComment !== null &&
+    (currentComment.signature === null || currentComment.signature.cluster === ownSignature.cluster)
+  )
+    return currentComment;
+  if (ownSignature.cluster === null)
+    return comments.find(({ signature }) => signature?.commit !== ownSignature.commit) ?? null;
+  return (
+    comments.find(({ signature }) => signature?.cluster === ownSignature.cluster) ??
+    comments.find(({ signature }) => signature === null) ??
+    comments.find(
+      ({ signature }) =>
+        currentComment === null && signature !== null && isCommentAboutEarlierCommit(signature, ownSignature),
+    ) ??
+    null
+  );
+};
+
+/**
+ * Finds a pull request comment that another cluster wrote about the same Deployment, ignoring obsolete ones about
+ * earlier commits. Returns null if there is none, or if this cluster cannot be identified.
+ */
+export const findOtherClusterComment = <Comment extends SignedComment>(
+  comments: readonly Comment[],
+  ownSignature: CommentSignature,
+): Comment | null => {
+  if (ownSignature.cluster === null) return null;
+  const isFromOtherCluster = ({ signature }: Comment): boolean =>
+    signature !== null &&
+    signature.cluster !== ownSignature.cluster &&
+    !isCommentAboutEarlierCommit(signature, ownSignature);
+  return comments.find(isFromOtherCluster) ?? null;
+};

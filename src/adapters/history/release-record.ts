@@ -1,0 +1,69 @@
+// One entry of a Deployment's release history. Later versions read these fields, so they are never renamed.
+import { z } from 'zod';
+import { isRollbackPlan } from '../../base/model/application.ts';
+import { listMembers } from '../../base/model/group.ts';
+import type { RunOutcome } from '../../base/model/outcome.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import type { Infer } from '../../base/model/schema.ts';
+import { isRollbackRelease } from '../../core/rollout/reconciler/last-release.ts';
+import { toSafeSingleLine } from '../../report/escape.ts';
+import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
+import { describeReleasedVersion, formatShortImageVersion } from '../../report/subject.ts';
+
+/** `status` and `reasonCode` are any text, so that a record with a later version's values is still listed. */
+export const releaseRecordSchema = z.object({
+  id: z.string(),
+  deployment: z.string(),
+  version: z.string(),
+  images: z.array(z.string()),
+  isRollback: z.boolean(),
+  status: z.string(),
+  reasonCode: z.string(),
+  reason: z.string(),
+  actor: z.string().nullable(),
+  commit: z.string().nullable(),
+  runUrl: z.string().nullable(),
+  startedAt: z.iso.datetime(),
+  finishedAt: z.iso.datetime(),
+});
+export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
+
+const MAX_REASON_LENGTH = 500;
+
+/**
+ * Builds a record for each Deployment of a release that has ended. A release without a canary has no saved plan, so it
+ * is attributed to `currentRun`.
+ */
+export const buildReleaseRecords = (outcome: RunOutcome, currentRun: RunInfo): readonly ReleaseRecord[] => {
+  const status = getOutcomeStatus(outcome);
+  const { code, text } = getOutcomeReason(outcome);
+  const buildSharedFields = ({ actor, commit, url }: RunInfo, startedAt: number, finishedAt: number) => ({
+    status,
+    reasonCode: code,
+    // A release from a terminal has no workflow run.
+    reason: toSafeSingleLine(url === null ? text.replace(/^The workflow run/, 'The run') : text, MAX_REASON_LENGTH),
+    actor,
+    commit,
+    runUrl: url,
+    startedAt: new Date(startedAt).toISOString(),
+    finishedAt: new Date(finishedAt).toISOString(),
+  });
+
+  if (outcome.kind === 'first-release' && outcome.times !== null) {
+    const { deployment, images } = outcome.subject;
+    const version = [...new Set(images.map(formatShortImageVersion))].join(', ');
+    const sharedFields = buildSharedFields(currentRun, outcome.times.startedAt, outcome.times.finishedAt);
+    const isRollback = outcome.application !== undefined && isRollbackPlan(outcome.application);
+    return [{ id: outcome.rolloutId, deployment, version, images, isRollback, ...sharedFields }];
+  }
+  if (outcome.kind !== 'finished' || outcome.rollout.finishedAt === null || status === 'paused') return [];
+  const { startedAt, finishedAt } = outcome.rollout;
+  return listMembers(outcome.rollout).map(({ plan }) => ({
+    id: plan.target.rolloutId,
+    deployment: plan.target.deployment,
+    version: describeReleasedVersion(plan),
+    images: plan.target.images.map(({ image }) => image),
+    isRollback: isRollbackRelease(plan.target),
+    ...buildSharedFields(plan.run, startedAt, finishedAt),
+  }));
+};

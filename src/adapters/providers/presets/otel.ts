@@ -1,0 +1,58 @@
+import type { Preset, PresetVariant } from '../../../base/ports/preset.ts';
+import { GRPC_ERROR_PATTERNS, HTTP_ERROR_PATTERN } from '../../../base/promql/statuses.ts';
+
+/**
+ * The pod labels depend on whether Prometheus scrapes the pods, or an OpenTelemetry Collector converts resource
+ * attributes to labels.
+ */
+const POD_MATCHER_VARIANTS = [
+  'namespace="{{namespace}}", pod=~"{{pods}}"',
+  'k8s_namespace_name="{{namespace}}", k8s_pod_name=~"{{pods}}"',
+];
+
+const buildOtelPresetQueries = (
+  calls: 'http' | 'grpc',
+  histogram: string,
+  unit: 's' | 'ms',
+  failureMatcher: string,
+): readonly PresetVariant[] =>
+  POD_MATCHER_VARIANTS.map((podMatchers) => ({
+    calls,
+    requests: `${histogram}_count{${podMatchers}}`,
+    failures: `${histogram}_count{${podMatchers}, ${failureMatcher}}`,
+    histogram: `${histogram}_bucket{${podMatchers}}`,
+    unit,
+  }));
+
+/**
+ * The metric names follow OpenTelemetry's semantic conventions, in their Prometheus spelling. Stabilised conventions
+ * are tried first.
+ */
+export const otelPreset: Preset = {
+  name: 'otel',
+  title: 'application metrics with OpenTelemetry semantic conventions: `http.server.request.duration`',
+  kind: 'application',
+  variants: [
+    ...buildOtelPresetQueries(
+      'http',
+      'http_server_request_duration_seconds',
+      's',
+      `http_response_status_code=~"${HTTP_ERROR_PATTERN}"`,
+    ),
+    ...buildOtelPresetQueries(
+      'http',
+      'http_server_duration_milliseconds',
+      'ms',
+      `http_status_code=~"${HTTP_ERROR_PATTERN}"`,
+    ),
+    ...buildOtelPresetQueries(
+      'grpc',
+      'rpc_server_duration_milliseconds',
+      'ms',
+      `rpc_grpc_status_code=~"${GRPC_ERROR_PATTERNS.numbers}"`,
+    ),
+  ],
+  blended: null,
+  advice:
+    'The series need the labels `namespace` and `pod`, or `k8s_namespace_name` and `k8s_pod_name`. Configure the collector to convert these resource attributes to labels.',
+};

@@ -1,0 +1,140 @@
+// Chooses for each metric whether its counters are read raw or as sums, and keeps that choice for the whole job.
+
+import type { BoundQuery } from '../../../base/model/sample.ts';
+import type { LabelledSeries } from '../../../base/promql/selectors.ts';
+import { type Ms, ok, type Result } from '../../../base/util/units.ts';
+import { buildSumSubquery, fetchSummedCounters, type LocallySummedPods } from './aggregation/fetch-sums.ts';
+import { type AggregationPlan, planAggregation } from './aggregation/plan.ts';
+import { fetchRepresentativeSeries } from './aggregation/size.ts';
+import { fetchAtScrapeTimes, type TimeRange } from './aggregation/subquery.ts';
+import {
+  type CounterOrLatencyQuery,
+  type CounterSource,
+  fetchCounterSeries,
+  getRequestCounterSource,
+  narrowCounterSource,
+} from './counter-source.ts';
+import type { PrometheusQueryResult, QueryProblem, RunQuery } from './response.ts';
+
+/**
+ * How far before the requested time range counters are read, so that each series has a previous point. It equals
+ * Prometheus's default lookback delta.
+ */
+export const COUNTER_LOOKBACK_MS: Ms = 5 * 60_000;
+
+/**
+ * The lookback for histograms, and the shortest range for sums. It is shorter, because each point costs much more. It
+ * is enough, because a poll's range already starts four scrapes in the past.
+ */
+const SHORT_LOOKBACK_MS: Ms = 60_000;
+
+/** Reads the counters of one query. */
+export interface CounterReader {
+  readonly isAggregated: boolean;
+  /** Reads the points in the range, and at least the one before it. */
+  readonly poll: (source: CounterSource, range: TimeRange) => Promise<PrometheusQueryResult>;
+  readonly readHistory: (source: CounterSource, range: TimeRange) => Promise<PrometheusQueryResult>;
+}
+
+/** Opens the reader for a query. `batch` holds the queries that are run with it, including stable's. */
+export type OpenCounterReader = (
+  query: CounterOrLatencyQuery,
+  batch: readonly BoundQuery[],
+  at: Ms,
+  signal: AbortSignal,
+) => Promise<Result<CounterReader, QueryProblem>>;
+
+type PlanResult = Result<AggregationPlan | null, QueryProblem>;
+
+/**
+ * Both versions are read in the way that stable's size calls for. The choice never changes, because the analysis would
+ * take the series with other labels for new ones, and count them from zero.
+ */
+export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: number): OpenCounterReader => {
+  const planByMetric = new Map<string, Promise<PlanResult>>();
+  const localPodsBySource = new Map<string, LocallySummedPods>();
+  return async (query, batch, at, signal) => {
+    if (query.kind === 'counted' && query.named === true) return ok(createLookupReader(runQuery, query, signal));
+    const stable = batch.find(({ metric, arm }) => metric === query.metric && arm === 'stable');
+    const plannedQuery = stable === undefined || stable.kind === 'measured' ? query : stable;
+    const pendingPlan =
+      planByMetric.get(query.metric) ?? planSupportedAggregation(runQuery, plannedQuery, { at, maxRawSeries }, signal);
+    planByMetric.set(query.metric, pendingPlan);
+    const planResult = await pendingPlan;
+    if (!planResult.ok) {
+      planByMetric.delete(query.metric);
+      return planResult;
+    }
+    const plan = planResult.value;
+    if (plan === null) return ok(createRawReader(runQuery, query, signal));
+    return ok({
+      isAggregated: true,
+      poll: (source, { from, to }) => {
+        const range = { from: Math.min(from - plan.scrapeMs, to - SHORT_LOOKBACK_MS), to };
+        const key = JSON.stringify([query.metric, query.arm, source.role]);
+        const localPods = localPodsBySource.get(key) ?? new Map();
+        localPodsBySource.set(key, localPods);
+        return fetchSummedCounters(runQuery, { query, source, plan, grouping: plan.poll, range, localPods }, signal);
+      },
+      readHistory: (source, range) =>
+        fetchSummedCounters(
+          runQuery,
+          { query, source, plan, grouping: plan.history, range, localPods: new Map() },
+          signal,
+        ),
+    });
+  };
+};
+
+/** Tries the planned sums on one pod. If a Prometheus-compatible API rejects them, the metric is read raw. */
+const planSupportedAggregation: typeof planAggregation = async (runQuery, query, options, signal) => {
+  const planResult = await planAggregation(runQuery, query, options, signal);
+  if (!planResult.ok) return planResult.problem.code === 'metric-invalid' ? ok(null) : planResult;
+  const plan = planResult.value;
+  if (plan === null) return planResult;
+  const source = narrowCounterSource(getRequestCounterSource(query), [plan.largestPod]);
+  const subquery = buildSumSubquery(source, plan, plan.poll);
+  const trial = await fetchAtScrapeTimes(
+    runQuery,
+    subquery,
+    { from: options.at - 4 * plan.scrapeMs, to: options.at },
+    signal,
+  );
+  if (!trial.ok) return trial.problem.code === 'metric-invalid' ? ok(null) : trial;
+  return ok(trial.value.series.some(({ points }) => points.length > 0) ? plan : null);
+};
+
+/** Creates the reader for pre-flight's search for metric names, which needs every label but not every pod. */
+const createLookupReader = (runQuery: RunQuery, query: CounterOrLatencyQuery, signal: AbortSignal): CounterReader => {
+  const poll: CounterReader['poll'] = (source, { to }) =>
+    fetchRepresentativeSeries(runQuery, query, source, to, signal);
+  return { isAggregated: false, poll, readHistory: poll };
+};
+
+/** History is read in chunks, because hours of raw points exceed providers' response limits. */
+const HISTORY_CHUNK_MS = 10 * 60_000;
+/** Once this many history points have been read for one selector, older history is not fetched. */
+const MAX_HISTORY_POINTS = 500_000;
+
+const createRawReader = (runQuery: RunQuery, query: CounterOrLatencyQuery, signal: AbortSignal): CounterReader => ({
+  isAggregated: false,
+  poll: (source, { from, to }) => {
+    const lookback = query.kind === 'counted' && source.extract === undefined ? COUNTER_LOOKBACK_MS : SHORT_LOOKBACK_MS;
+    return fetchCounterSeries(runQuery, query, source, { from: from - lookback, to }, signal);
+  },
+  // If one chunk fails, the whole read fails, because the gap would look like a period without traffic.
+  readHistory: async (source, { from, to }) => {
+    const allSeries: LabelledSeries[] = [];
+    let pointCount = 0;
+    for (let end = Math.round(to); end > from && pointCount < MAX_HISTORY_POINTS; end -= HISTORY_CHUNK_MS) {
+      const chunk = { from: Math.max(from, end - HISTORY_CHUNK_MS), to: end };
+      const response = await fetchCounterSeries(runQuery, query, source, chunk, signal);
+      if (!response.ok) return response;
+      for (const series of response.value.series) {
+        allSeries.push(series);
+        pointCount += series.points.length;
+      }
+    }
+    return ok({ type: 'matrix', series: allSeries });
+  },
+});

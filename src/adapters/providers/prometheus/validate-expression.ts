@@ -1,0 +1,350 @@
+// Runs the pre-flight checks of a `query` metric, whose PromQL expression must return one value for stable.
+
+import type { Finding } from '../../../base/findings/finding.ts';
+import { createFinding } from '../../../base/findings/finding.ts';
+import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
+import type { BoundQuery } from '../../../base/model/sample.ts';
+import { findShortestRange } from '../../../base/promql/ranges.ts';
+import type { CompiledSelector, LabelledSeries, SelectorText } from '../../../base/promql/selectors.ts';
+import {
+  buildRangeQuery,
+  compileSelector,
+  listQuerySelectors,
+  listScalarArguments,
+} from '../../../base/promql/selectors.ts';
+import { selectsServerErrors } from '../../../base/promql/statuses.ts';
+import { toleratesEmptySelector, zeroFillErrorSeries } from '../../../base/promql/zero-fill.ts';
+import type { SelectorDiagnosis } from '../../../preflight/rules/metrics/empty-selector.ts';
+import {
+  checkEmptySelector,
+  EMPTY_DIAGNOSIS,
+  isErrorFinding,
+  mergeSelectorDiagnoses,
+} from '../../../preflight/rules/metrics/empty-selector.ts';
+import {
+  checkMatcherExcludesFailures,
+  checkMatcherExcludesSuccesses,
+} from '../../../preflight/rules/metrics/ineffective-matcher.ts';
+import { formatMetricCodeSpan, formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
+import { suggestQueryAggregation } from '../../../preflight/rules/metrics/several-series.ts';
+import type { QueryCheckResult } from './findings.ts';
+import {
+  buildCheckResultForFailedQuery,
+  buildQueryNoDataFinding,
+  explainEmptySelector,
+  PREFLIGHT_QUERY_RANGE,
+} from './findings.ts';
+import type { PrometheusQueryResult, RunQuery } from './response.ts';
+import { isEmptyQueryResult, RANGE_VECTOR_MESSAGE } from './response.ts';
+import type { MeasuredQuery } from './sample-expression.ts';
+import { sampleZeroSuccessRatio } from './sample-expression.ts';
+import { estimateScrapeInterval } from './scrape-interval.ts';
+import { deduplicateReplicaSeries } from './series.ts';
+import { createPrometheusSeriesIndex } from './series-index.ts';
+
+export const checkExpressionQuery = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
+  const selectors = listQuerySelectors(query.query);
+  const [response, ...rawResults] = await Promise.all([
+    runQueryWithZeroFill(runQuery, query.query, signal),
+    ...selectors.map((selector) => runQuery(buildRangeQuery(selector.text, PREFLIGHT_QUERY_RANGE), null, signal)),
+  ]);
+  if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
+  const { type } = response.value;
+  if (type === 'matrix')
+    return buildCheckResultForFailedQuery(query, {
+      code: 'metric-invalid',
+      message: RANGE_VECTOR_MESSAGE,
+      retryAfterMs: null,
+    });
+  const seriesBySelector = rawResults.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+  const rawSeries = seriesBySelector.flat();
+  const series = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
+  if (series.length > 1) return { findings: [buildQueryReturnsSeveralSeriesFinding(query, series)], rawSeries };
+
+  const value = series[0]?.points[0]?.[1];
+  const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(rawResults[index]));
+  if (value === undefined) {
+    const finding = await explainMissingQueryValue(runQuery, query, emptySelectors, rawSeries, signal);
+    return { findings: [finding], rawSeries };
+  }
+
+  const hiddenDiagnosis =
+    emptySelectors.length === 0
+      ? EMPTY_DIAGNOSIS
+      : await checkEmptySelectorsMaskedByQuery(runQuery, query, emptySelectors, signal);
+  const findings: Finding[] = [];
+  if (Number.isFinite(value)) {
+    findings.push(...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value));
+  } else {
+    const scalarFinding = await findScalarWithSeveralSeries(runQuery, query, signal);
+    findings.push(scalarFinding ?? buildQueryNanFinding(query, value));
+  }
+  const selectorResults = selectors.map((selector, index) => ({
+    selector,
+    matchedSeries: seriesBySelector[index] ?? [],
+  }));
+  findings.push(...hiddenDiagnosis.findings, ...checkFailureOnlySelectors(query, selectorResults));
+
+  const where = formatMetricFindingLocation(query);
+  const isAboveMax = value > (query.limits?.max ?? value);
+  for (const { selector, matchedSeries } of selectorResults) {
+    findings.push(...checkMatcherExcludesFailures(where, selector.text, matchedSeries));
+    if (isAboveMax) findings.push(...checkMatcherExcludesSuccesses(where, selector.text, matchedSeries));
+  }
+  return { ...hiddenDiagnosis, findings, rawSeries };
+};
+
+/** Builds the finding for a PromQL expression that returns no value for stable, naming the most likely cause. */
+const explainMissingQueryValue = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  emptySelectors: readonly SelectorText[],
+  rawSeries: readonly LabelledSeries[],
+  signal: AbortSignal,
+): Promise<Finding> => {
+  const message = 'The query has no data for stable.';
+  if (emptySelectors.length > 0) {
+    const explanations = await Promise.all(
+      emptySelectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
+    );
+    return explainMissingSuccessSeries(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal);
+  }
+  const hasTooFewSamples = rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2);
+  if (hasTooFewSamples) return buildTooFewSamplesFinding(query, message);
+  return checkRangeCoversTwoScrapes(query, rawSeries) ?? buildEmptyResultFinding(query, message);
+};
+
+/**
+ * Extends the no-data finding for a success ratio that has no success series. Either stable fails every request, or the
+ * selector has a wrong status code. The data looks the same in both cases, so the message names both.
+ */
+const explainMissingSuccessSeries = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  noDataFinding: Finding,
+  signal: AbortSignal,
+): Promise<Finding> => {
+  if ((query.limits?.min ?? 0) <= 0) return noDataFinding;
+  if ((await sampleZeroSuccessRatio(runQuery, { ...query, failsAtZero: true }, null, signal)) === null)
+    return noDataFinding;
+  return {
+    ...noDataFinding,
+    message: `${noDataFinding.message} Either stable fails every request, or the selector does not match its successful requests.`,
+    advice: [noDataFinding.advice, 'A version with no successful requests is rolled back.'].filter(Boolean).join(' '),
+    allow: METRIC_ALLOWANCES.failing,
+  };
+};
+
+/**
+ * An error ratio has no value while there are no failure series. The query is then retried with zero failures filled
+ * in, as it is during the rollout.
+ */
+const runQueryWithZeroFill = async (
+  runQuery: RunQuery,
+  query: string,
+  signal: AbortSignal,
+): Promise<PrometheusQueryResult> => {
+  const response = await runQuery(query, null, signal);
+  const zeroFilled = isEmptyQueryResult(response) ? zeroFillErrorSeries(query) : null;
+  if (zeroFilled === null) return response;
+  const filledResponse = await runQuery(zeroFilled.query, null, signal);
+  return filledResponse.ok ? filledResponse : response;
+};
+
+const buildQueryReturnsSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
+  createFinding(
+    'query-several-series',
+    formatMetricFindingLocation(query),
+    `The query returns ${series.length} series for stable instead of one.`,
+    `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
+  );
+
+/** Lists at most ten label names, so that untrusted labels cannot flood a report. */
+const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string[] => {
+  const names = [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))];
+  return names.filter((name) => new Set(series.map(({ labels }) => labels[name])).size > 1).slice(0, 10);
+};
+
+/**
+ * Reports that stable already violates a query's threshold. This does not reject the release, because the new version
+ * may be the fix.
+ */
+const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readonly Finding[] => {
+  const { min = null, max = null } = query.limits ?? {};
+  const maxViolation = max !== null && value > max ? `above \`max: ${max}\`` : null;
+  const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
+  if (violation === null) return [];
+  return [
+    createFinding(
+      'query-stable-beyond-threshold',
+      formatMetricFindingLocation(query),
+      `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
+      "Check the threshold, and that it uses the query's unit.",
+    ),
+  ];
+};
+
+/**
+ * Reports a `max-increase` without `max` if stable's value is 0. A relative increase over 0 cannot be computed, so a
+ * failing canary would keep its traffic until `no-data-timeout`.
+ */
+const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): readonly Finding[] => {
+  const { max = null, maxIncrease = null } = query.limits ?? {};
+  if (value !== 0 || max !== null || maxIncrease === null) return [];
+  return [
+    createFinding(
+      'query-stable-zero',
+      formatMetricFindingLocation(query),
+      "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+      'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
+    ),
+  ];
+};
+
+/**
+ * Reports a `scalar()` call whose argument returns several series. Its result is then NaN regardless of traffic:
+ * https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar
+ */
+const findScalarWithSeveralSeries = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  const responses = await Promise.all(
+    listScalarArguments(query.query).map((argument) => runQuery(argument, null, signal)),
+  );
+  const maxSeriesCount = Math.max(...responses.map((response) => (response.ok ? response.value.series.length : 0)));
+  if (maxSeriesCount < 2) return null;
+  return createFinding(
+    'query-several-series',
+    formatMetricFindingLocation(query),
+    `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
+    'Aggregate them first: scalar(sum(…)).',
+  );
+};
+
+const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
+  createFinding(
+    'query-nan',
+    formatMetricFindingLocation(query),
+    `The query currently returns ${value} for stable, which counts as no data.`,
+    'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
+  );
+
+/** `rate` and similar functions return nothing for a series with only one sample. */
+const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding =>
+  createFinding(
+    'query-too-few-samples',
+    formatMetricFindingLocation(query),
+    `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
+    'Retry after a few scrape intervals.',
+    { passes: 'soon' },
+  );
+
+/** A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data. */
+const checkRangeCoversTwoScrapes = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
+  const interval = estimateScrapeInterval(raw);
+  const range = findShortestRange(query.query);
+  if (interval === null || range === null || range.ms >= 2 * interval) return null;
+  return createFinding(
+    'query-range-too-short',
+    formatMetricFindingLocation(query),
+    `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
+    'Use [{{window}}], which covers at least four scrapes.',
+  );
+};
+
+const buildEmptyResultFinding = (query: BoundQuery, message: string): Finding =>
+  createFinding(
+    'query-empty-result',
+    formatMetricFindingLocation(query),
+    `${message} Its metrics have series, but the expression filters all of them out.`,
+    'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
+  );
+
+/**
+ * These metrics have series only while an alert is active, with the labels of that alert's rule, so an empty selector
+ * is normal:
+ * https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/#inspecting-alerts-during-runtime
+ */
+const ALERT_METRIC_NAMES: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
+
+/**
+ * Diagnoses empty selectors in an expression that still returns a value, because `or vector(0)` or a comparison hides
+ * the missing series.
+ */
+const checkEmptySelectorsMaskedByQuery = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  emptySelectors: readonly SelectorText[],
+  signal: AbortSignal,
+): Promise<SelectorDiagnosis> => {
+  const texts = emptySelectors.map(({ text }) => text);
+  const others = listQuerySelectors(query.query)
+    .filter(({ text }) => !texts.includes(text))
+    .map(({ text }) => tryCompileSelector(text))
+    .filter((selector) => selector !== null);
+  const seriesIndex = createPrometheusSeriesIndex(runQuery, signal);
+  const diagnoses = texts.map(async (text) => {
+    const selector = toleratesEmptySelector(query.query, text, () => false) ? null : tryCompileSelector(text);
+    if (selector === null || ALERT_METRIC_NAMES.includes(selector.metric)) return EMPTY_DIAGNOSIS;
+    const subject = `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query`;
+    return checkEmptySelector(seriesIndex, {
+      metric: query.metric,
+      description: subject,
+      effect: 'the query is evaluated without it',
+      selector,
+      others,
+    });
+  });
+  const results = await Promise.all(diagnoses);
+  const canMatch = ({ text }: SelectorText): boolean =>
+    results[texts.indexOf(text)]?.findings.some(isErrorFinding) !== true;
+  const isFallback = (part: string): boolean =>
+    !MULTIPLIED_BY_ZERO.test(part) && listQuerySelectors(part).some(canMatch);
+  return mergeSelectorDiagnoses(
+    results.filter((_, index) => !toleratesEmptySelector(query.query, texts[index] ?? '', isFallback)),
+  );
+};
+
+/** Matches a term such as `0 * sum(…)`, which only fills in zero for missing series, as `vector(0)` does. */
+const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
+
+/**
+ * Reports a query that returns a value only after a request has failed. Its selector for failures has no fallback such
+ * as `or vector(0)`, and none can be added automatically. A canary that never fails would return no value, and be
+ * rolled back for missing data.
+ *
+ * A selector is exempt if stable has a series with the value 0, because the canary then also exports it from the start.
+ */
+const checkFailureOnlySelectors = (
+  query: MeasuredQuery,
+  series: readonly { readonly selector: SelectorText; readonly matchedSeries: readonly LabelledSeries[] }[],
+): readonly Finding[] => {
+  const zeroFilledSelectors = zeroFillErrorSeries(query.query)?.selectors ?? [];
+  const failureOnlySelectors = series.filter(
+    ({ selector, matchedSeries }) =>
+      matchedSeries.length > 0 &&
+      !zeroFilledSelectors.includes(selector.text) &&
+      matchedSeries.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
+      tryCompileSelector(selector.text)?.matchers.some(selectsServerErrors) === true &&
+      !toleratesEmptySelector(query.query, selector.text, () => true),
+  );
+  return failureOnlySelectors.map(({ selector }) =>
+    createFinding(
+      'query-failures-only',
+      formatMetricFindingLocation(query),
+      `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
+      'Default it to zero: `(… or vector(0))`.',
+    ),
+  );
+};
+
+export const tryCompileSelector = (text: string): CompiledSelector | null => {
+  const selector = compileSelector(text);
+  return selector.ok ? selector.value : null;
+};

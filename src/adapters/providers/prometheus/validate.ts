@@ -1,0 +1,144 @@
+import type { Finding } from '../../../base/findings/finding.ts';
+import type { BoundQuery } from '../../../base/model/sample.ts';
+import type { ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
+import { buildRangeQuery, listQuerySelectors } from '../../../base/promql/selectors.ts';
+import {
+  checkEmptySelector,
+  EMPTY_DIAGNOSIS,
+  type SelectorDiagnosis,
+  toEmptyFailuresSelector,
+} from '../../../preflight/rules/metrics/empty-selector.ts';
+import { checkRecordedRatesUsedAsCounters } from '../../../preflight/rules/metrics/gauges.ts';
+import { checkThresholdAboveLastBucket } from '../../../preflight/rules/metrics/last-bucket.ts';
+import { fetchRepresentativeSeries } from './aggregation/size.ts';
+import { getCountedSource } from './counter-source.ts';
+import {
+  buildQueryErrorFinding,
+  buildQueryNoDataFinding,
+  explainEmptySelector,
+  PREFLIGHT_QUERY_RANGE,
+  type QueryCheckResult,
+} from './findings.ts';
+import { isEmptyQueryResult, type RunQuery } from './response.ts';
+import { fetchFirstNonEmptyResult } from './sample-expression.ts';
+import { estimateScrapeInterval } from './scrape-interval.ts';
+import { createPrometheusSeriesIndex } from './series-index.ts';
+import { checkExpressionQuery, tryCompileSelector } from './validate-expression.ts';
+import { checkLatencyQuery } from './validate-histogram.ts';
+
+// Runs the pre-flight checks of Prometheus queries against stable.
+
+/**
+ * The time between Prometheus polls. Each poll reads all raw points in its time range, so polling faster would add
+ * load but little information.
+ */
+const POLL_INTERVAL_MS = 5_000;
+
+/** Runs every query once at the provider's current time. An unreachable provider is reported only once. */
+export const checkPrometheusQueries = async (
+  runQuery: RunQuery,
+  queries: readonly BoundQuery[],
+  signal: AbortSignal,
+): Promise<ProviderCheckResult> => {
+  const results = await Promise.all(queries.map((query) => checkPrometheusQuery(runQuery, query, signal)));
+  const intervals = results.flatMap(({ rawSeries }) => estimateScrapeInterval(rawSeries) ?? []);
+  const bucketFindings = queries.flatMap((query, index) =>
+    checkThresholdAboveLastBucket(query, results[index]?.rawSeries ?? [], queries.length === 1),
+  );
+  return {
+    findings: deduplicateFindings([...results.flatMap(({ findings }) => findings), ...bucketFindings]),
+    notices: results.flatMap(({ notices = [] }) => notices),
+    // If the queries have different scrape intervals, the longest is reported, because every query's window must cover
+    // at least four scrapes.
+    scrapeIntervalMs: intervals.length === 0 ? null : Math.max(...intervals),
+    paceMs: POLL_INTERVAL_MS,
+  };
+};
+
+const checkPrometheusQuery = async (
+  runQuery: RunQuery,
+  query: BoundQuery,
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
+  const result = await checkQueryByKind(runQuery, query, signal);
+  if (query.kind === 'measured') {
+    const fallbackTargets = result.rawSeries.length === 0 ? (query.targets ?? []) : [];
+    const targetSeries = await fetchFirstNonEmptyResult(
+      runQuery,
+      fallbackTargets.map((selector) => buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE)),
+      null,
+      signal,
+    );
+    return { ...result, rawSeries: [...result.rawSeries, ...(targetSeries ?? [])] };
+  }
+  return { ...result, findings: [...result.findings, ...checkRecordedRatesUsedAsCounters(query)] };
+};
+
+const checkQueryByKind = (runQuery: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<QueryCheckResult> => {
+  switch (query.kind) {
+    case 'counted':
+      return checkRequestsAndFailuresQuery(runQuery, query, signal);
+    case 'latency':
+      return checkLatencyQuery(runQuery, query, signal);
+    case 'measured':
+      return checkExpressionQuery(runQuery, query, signal);
+  }
+};
+
+const deduplicateFindings = (findings: readonly Finding[]): readonly Finding[] => [
+  ...new Map(findings.map((entry) => [JSON.stringify(entry), entry])).values(),
+];
+
+/**
+ * Runs the pre-flight checks of a metric's `requests` and `failures` selectors. An empty `failures` result is not
+ * reported if the selector could match, because stable may not have failed yet.
+ */
+const checkRequestsAndFailuresQuery = async (
+  runQuery: RunQuery,
+  query: BoundQuery & { readonly kind: 'counted' },
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
+  const [requests, failures] = await Promise.all([
+    fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'requests'), null, signal),
+    fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'failures'), null, signal),
+  ]);
+  if (!requests.ok || !failures.ok) {
+    const failedResponses = [requests, failures].filter((response) => !response.ok);
+    return { findings: failedResponses.map(({ problem }) => buildQueryErrorFinding(query, problem)), rawSeries: [] };
+  }
+  const rawSeries = requests.value.series;
+  if (rawSeries.length > 0) {
+    const diagnosis = isEmptyQueryResult(failures)
+      ? await checkEmptyFailuresSelector(runQuery, query, signal)
+      : EMPTY_DIAGNOSIS;
+    return { ...diagnosis, rawSeries };
+  }
+  // A preset only tries a native histogram as its last guess, so there is no typo to explain.
+  const selectors = getCountedSource(query, 'requests').extract === undefined ? listQuerySelectors(query.requests) : [];
+  const explanations = await Promise.all(
+    selectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
+  );
+  return {
+    findings: [buildQueryNoDataFinding(query, '`requests` has no data for stable.', explanations)],
+    rawSeries: [],
+  };
+};
+
+/**
+ * Diagnoses why stable has `requests` series but no `failures` series. Reports nothing if stable has simply not failed.
+ */
+const checkEmptyFailuresSelector = async (
+  runQuery: RunQuery,
+  query: BoundQuery & { readonly kind: 'counted' },
+  signal: AbortSignal,
+): Promise<SelectorDiagnosis> => {
+  const [requests, failures] = [
+    tryCompileSelector(getCountedSource(query, 'requests').selector),
+    tryCompileSelector(getCountedSource(query, 'failures').selector),
+  ];
+  if (requests === null || failures === null) return EMPTY_DIAGNOSIS;
+  return checkEmptySelector(
+    createPrometheusSeriesIndex(runQuery, signal),
+    toEmptyFailuresSelector(query.metric, failures, requests),
+  );
+};

@@ -1,0 +1,114 @@
+// Builds the pre-flight findings for pods that cannot be listed or scraped.
+
+import type { Finding } from '../../../base/findings/finding.ts';
+import { createFinding } from '../../../base/findings/finding.ts';
+import type { ScrapeRound } from './rounds.ts';
+import { MAX_PODS_PER_ROUND } from './rounds.ts';
+
+type CompletedRound = ScrapeRound & { readonly kind: 'read' };
+
+/** Only the first pod's error is shown, because the pods of one version usually fail in the same way. */
+export const describeUnresponsivePods = (failedPods: CompletedRound['failedPods']): string => {
+  const [first] = failedPods;
+  const podsText = failedPods.length === 1 ? 'the only pod scraped' : `any of the ${failedPods.length} pods scraped`;
+  return `no metrics from ${podsText}: ${first?.pod}: ${first?.problem.message}`;
+};
+
+interface ScrapeSourceInfo {
+  readonly name: 'scrape' | 'scrape-router';
+  readonly podsDescription: string;
+  readonly bytesPerSecond: number;
+}
+
+/** Reports problems with listing or scraping the pods, independent of any query. */
+export const checkPodScrapeResults = (source: ScrapeSourceInfo, round: ScrapeRound): readonly Finding[] => {
+  if (round.kind === 'unlisted') return [buildPodListFailedFinding(source, round)];
+  if (round.podCount === 0) {
+    return [
+      createFinding(
+        'scrape-unreachable',
+        source.name,
+        round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
+      ),
+    ];
+  }
+  if (round.readings.length === 0) return [buildNoPodRespondedFinding(source, round)];
+  return [
+    ...checkPodsHaveMetricsEndpoint(source, round),
+    ...checkAllPodsResponded(source, round),
+    ...checkResponsesFitByteBudget(source, round),
+  ];
+};
+
+const buildPodListFailedFinding = (
+  source: ScrapeSourceInfo,
+  { problem }: ScrapeRound & { readonly kind: 'unlisted' },
+): Finding => {
+  const message = `Could not find ${source.podsDescription}: ${problem.message}.`;
+  if (problem.kind === 'forbidden' || problem.kind === 'unauthorised') {
+    const advice = 'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.';
+    return createFinding('scrape-forbidden', source.name, message, advice);
+  }
+  return createFinding('scrape-unreachable', source.name, message);
+};
+
+const buildNoPodRespondedFinding = (
+  source: ScrapeSourceInfo,
+  { failedPods, postponedCount }: CompletedRound,
+): Finding => {
+  const forbiddenPod = failedPods.find(({ problem }) => problem.kind === 'forbidden');
+  if (forbiddenPod !== undefined)
+    return createFinding(
+      'scrape-forbidden',
+      source.name,
+      `Pod ${forbiddenPod.pod} is unreachable at its IP, and the API server denied proxy access: ${forbiddenPod.problem.message}.`,
+      'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
+    );
+  const message =
+    failedPods.length === 0
+      ? `${postponedCount} pods have not been scraped yet.`
+      : `Got ${describeUnresponsivePods(failedPods)}.`;
+  return createFinding('scrape-unreachable', source.name, message, 'Check the metrics port and path.');
+};
+
+const checkPodsHaveMetricsEndpoint = (
+  source: ScrapeSourceInfo,
+  { endpointErrors, podCount }: CompletedRound,
+): readonly Finding[] => {
+  const [firstError] = endpointErrors;
+  if (firstError === undefined) return [];
+  const message = `${endpointErrors.length} of ${endpointErrors.length + podCount} pods cannot be scraped. ${firstError}`;
+  return [createFinding('scrape-partial', source.name, message)];
+};
+
+const checkAllPodsResponded = (
+  source: ScrapeSourceInfo,
+  { failedPods, readings }: CompletedRound,
+): readonly Finding[] => {
+  const [first] = failedPods;
+  if (first === undefined) return [];
+  const message = `${failedPods.length} of ${failedPods.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
+  return [createFinding('scrape-partial', source.name, message, 'Their requests are not included in the analysis.')];
+};
+
+/**
+ * Reports metrics responses that are too large to scrape every pod each second within the bandwidth limit. This is
+ * checked only in pre-flight, although responses may still grow during the rollout.
+ */
+const checkResponsesFitByteBudget = (
+  source: ScrapeSourceInfo,
+  { readings, podCount }: CompletedRound,
+): readonly Finding[] => {
+  const meanBytes = readings.reduce((total, reading) => total + reading.bytes, 0) / readings.length;
+  const podsPerRound = Math.min(podCount, MAX_PODS_PER_ROUND);
+  if (meanBytes * podsPerRound <= source.bytesPerSecond) return [];
+  const podsWithinBudget = Math.max(1, Math.floor(source.bytesPerSecond / meanBytes));
+  return [
+    createFinding(
+      'scrape-large-response',
+      source.name,
+      `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${podCount} pods are scraped each second, in rotation.`,
+      'Use a metrics path with fewer series to scrape faster.',
+    ),
+  ];
+};

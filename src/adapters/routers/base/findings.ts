@@ -1,0 +1,119 @@
+// Builds the pre-flight findings that all routers share.
+import type { RuleId } from '../../../base/findings/catalog/index.ts';
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { ANNOTATION_PREFIX, createRolloutFencingTokens } from '../../../base/kube/objects/fencing-tokens.ts';
+import { formatObjectRef, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { describeRoutingHeaderOrCookie } from '../../../base/model/cohort-text.ts';
+import type { Target } from '../../../base/model/target.ts';
+import type { Cohort } from '../../../base/model/traffic.ts';
+import { formatNameList } from '../../../base/util/name-suggestions.ts';
+
+interface RouteObject {
+  readonly ref: ObjectRef;
+  readonly object: KubeObject;
+}
+
+/** Creates a finding whose message is the route's name followed by `text`. */
+export const createRouteFinding = (
+  rule: RuleId,
+  { ref }: Pick<RouteObject, 'ref'>,
+  text: string,
+  advice: string | null = null,
+  options: Parameters<typeof createFinding>[4] = {},
+): Finding => createFinding(rule, formatObjectRef(ref), `${formatObjectRef(ref)}${text}`, advice, options);
+
+/** Reports a route that has no backend for stable's Service. `backends` names the backends that it has instead. */
+export const buildNoStableBackendFinding = (
+  route: Pick<RouteObject, 'ref'>,
+  service: string | null,
+  backends: readonly string[],
+): Finding => {
+  const names = [...new Set(backends)]
+    .filter((name) => name !== '')
+    .map((name) => (name === service ? `another ${name}` : name));
+  const hasBackendRefs = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind);
+  const backendsLabel = hasBackendRefs ? 'the `backendRefs`' : 'the backends';
+  const fields = hasBackendRefs ? '`kind`, `group` and `namespace`' : 'kind and namespace';
+  const advice = backends.some((name) => name === service)
+    ? `check the ${fields} of its backend ${service}, which only shares the Service's name`
+    : `add Service ${service} to ${backendsLabel} of a rule`;
+  return createRouteFinding(
+    'route-no-stable-backend',
+    route,
+    ` has no rule that routes to Service ${service}. It ${names.length === 0 ? 'has no backends' : `routes to ${formatNameList(names)}`}`,
+    `If this is the right route, ${advice}. Otherwise omit \`route\` to auto-detect it.`,
+  );
+};
+
+/** Reports a route that splits connections instead of requests. */
+export const buildSplitsConnectionsFinding = (route: Pick<RouteObject, 'ref'>): Finding =>
+  createRouteFinding(
+    'route-splits-connections',
+    route,
+    ' splits new connections only. Open connections stay on their current version',
+    'Set `drain` to the longest connection lifetime. Canary pods are kept for that long.',
+  );
+
+/**
+ * Describes the controller that manages the route, according to its annotations and owner references. Returns null if
+ * there is none.
+ */
+const describeRouteOwner = ({ object }: Pick<RouteObject, 'object'>): string | null => {
+  if (object.metadata.annotations?.['argo-rollouts.argoproj.io/managed-by-rollouts'] !== undefined)
+    return 'Argo Rollouts (annotation managed-by-rollouts)';
+  const owner = object.metadata.ownerReferences?.find(
+    ({ controller, kind, apiVersion }) =>
+      controller === true || kind === 'Canary' || kind === 'Rollout' || /(^|\.)knative\.dev\//.test(apiVersion),
+  );
+  return owner === undefined ? null : `its owner, ${owner.kind} ${owner.name}`;
+};
+
+const listOwnershipAnnotationKeysOnRoute = ({ object }: Pick<RouteObject, 'object'>): readonly string[] =>
+  Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ANNOTATION_PREFIX));
+
+const listRolloutOwnershipAnnotationKeys = (target: Target): readonly string[] => {
+  const { holder, wayBack } = createRolloutFencingTokens(target.namespace, target.deployment, '', '');
+  return [holder.key, wayBack.key];
+};
+
+/**
+ * Returns true if the route has this Deployment's rollout annotations, which means that its canary backends belong to
+ * this rollout.
+ */
+export const isRouteAnnotatedByThisRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+  listOwnershipAnnotationKeysOnRoute(route).some((key) => listRolloutOwnershipAnnotationKeys(target).includes(key));
+
+/** Returns true if the route has the annotations of another Deployment's rollout. */
+export const isRouteAnnotatedByOtherRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+  listOwnershipAnnotationKeysOnRoute(route).some((key) => !listRolloutOwnershipAnnotationKeys(target).includes(key));
+
+/** Reports a route that is managed by another controller or is being deleted. */
+export const checkRouteMetadata = (route: RouteObject): readonly Finding[] => {
+  const findings: Finding[] = [];
+  const owner = describeRouteOwner(route);
+  if (owner !== null) findings.push(createRouteFinding('route-owned-by-controller', route, ` is managed by ${owner}`));
+  if (route.object.metadata.deletionTimestamp !== undefined)
+    findings.push(createRouteFinding('route-terminating', route, ' is being deleted'));
+  return findings;
+};
+
+/**
+ * Reports session affinity that pins users to a pod but not to a version, because the weights choose the Service first.
+ * `setting` names the affinity setting.
+ */
+export const buildPodAffinityFinding = (route: { readonly ref: ObjectRef }, setting: string): Finding =>
+  createRouteFinding(
+    'route-pod-affinity',
+    route,
+    `: ${setting} pins a user to a pod but not to a version. While traffic is split, each request can go to either version`,
+    'Keep session state where both versions can read it.',
+  );
+
+/** Reports a route that cannot send preview requests to the canary. `reason` is a clause about the route. */
+export const buildPreviewUnsupportedFinding = (ref: ObjectRef, reason: string, cohort: Cohort): Finding =>
+  createFinding(
+    'preview-route-unsupported',
+    formatObjectRef(ref),
+    `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(cohort)} to the canary: ${reason}`,
+    'Use another header or cookie, or remove `preview` or `match`.',
+  );

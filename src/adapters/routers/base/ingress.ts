@@ -1,0 +1,43 @@
+import { asBuiltInKind, type IngressPath } from '../../../base/kube/objects/built-in.ts';
+import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { SupportedRouteKind } from '../../../base/ports/traffic-router.ts';
+import { createRouteKind } from './kinds.ts';
+
+/**
+ * Several routers use Ingresses, so `ingress` would be ambiguous in the `route` input. Each router has its own alias
+ * instead.
+ */
+export const createIngressKind = (alias: string): SupportedRouteKind =>
+  createRouteKind('networking.k8s.io/v1', 'Ingress', 'ingresses', [alias]);
+
+export const getIngressSpec = (ingress: KubeObject) => asBuiltInKind('Ingress', ingress).spec ?? {};
+
+export const hasIngressClass = (ingress: KubeObject, name: string): boolean =>
+  [getIngressSpec(ingress).ingressClassName, ingress.metadata.annotations?.['kubernetes.io/ingress.class']].includes(
+    name,
+  );
+
+export interface IngressPathEntry {
+  /** The index of the Ingress rule that contains this path. */
+  readonly rule: number;
+  /** The JSON Pointer to this path in the Ingress. */
+  readonly at: string;
+  /** The path's location for messages, such as `spec.rules[0].http.paths[1]`. */
+  readonly text: string;
+  readonly host: string | undefined;
+  readonly service: string | undefined;
+  readonly fields: IngressPath;
+}
+
+/** Lists the paths of all rules of an Ingress, in order. */
+export const listIngressPaths = (ingress: KubeObject): readonly IngressPathEntry[] =>
+  (getIngressSpec(ingress).rules ?? []).flatMap(({ host, http }, rule) =>
+    (http?.paths ?? []).map((fields, index) => ({
+      rule,
+      at: `/spec/rules/${rule}/http/paths/${index}`,
+      text: `spec.rules[${rule}].http.paths[${index}]`,
+      host,
+      service: fields.backend.service?.name,
+      fields,
+    })),
+  );

@@ -1,0 +1,129 @@
+import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import { isCreatedByRollout } from '../../../../base/kube/objects/managed.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  type WriteRequest,
+} from '../../../../base/kube/objects/objects.ts';
+import type { HeaderPatternType } from '../../../../base/model/header-pattern.ts';
+import type { Target } from '../../../../base/model/target.ts';
+import type { Cohort } from '../../../../base/model/traffic.ts';
+import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
+import { ok } from '../../../../base/util/units.ts';
+import { buildPreviewUnsupportedFinding } from '../findings.ts';
+import { buildFencingTokenTest, mergeOperationsIntoPatch } from '../patches.ts';
+import type { RouteFieldValue } from '../sibling/adapter.ts';
+import type { FindPublicAddress } from './adapter.ts';
+
+/**
+ * Describes the fields on the canary's own route object that send preview requests to the canary. Its functions are
+ * pure.
+ */
+export interface PreviewFieldsAdapter {
+  /** The patterns by which the route can match a header's value. */
+  readonly headerPatterns: readonly HeaderPatternType[];
+  readonly open: (cohort: Cohort) => readonly RouteFieldValue[];
+  /**
+   * Returns the field values that turn the preview off by matching no request. They can safely overwrite any current
+   * value.
+   */
+  readonly listClosedFields: (cohort: Cohort) => readonly RouteFieldValue[];
+  readonly address?: FindPublicAddress;
+  /** Explains why the router cannot match the preview's header or cookie. Returns null if it can. */
+  readonly describeObstacle: (cohort: Cohort) => string | null;
+}
+
+const hasFieldValues = (object: KubeObject | null, fields: readonly RouteFieldValue[]): boolean =>
+  object !== null && fields.every(([pointer, value]) => (getValueAtPointer(object, pointer) ?? null) === value);
+
+/**
+ * Adds previews to a router that allows only one canary object for each route, such as ingress-nginx's canary Ingress.
+ * The preview's header or cookie condition is set on that object.
+ */
+export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsAdapter): TrafficRouter => {
+  const listCanaryCopies = (
+    cache: ObjectCache,
+    target: Target,
+  ): readonly { readonly ref: ObjectRef; readonly copy: KubeObject | null }[] =>
+    target.preview === undefined
+      ? []
+      : (router.listCreatedObjects?.(target) ?? []).map((ref) => ({ ref, copy: getCachedObject(cache, ref) }));
+  const addPreviewRollback = (
+    weightRequests: readonly WriteRequest[],
+    { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
+    isDeferred: boolean,
+  ): readonly WriteRequest[] => {
+    if (target.preview === undefined) return weightRequests;
+    const disabledFields = adapter.listClosedFields(target.preview.cohort);
+    const operations = disabledFields.map(([pointer, value]) => buildAddOperation(pointer, value));
+    let requests = weightRequests;
+    for (const { ref, copy } of listCanaryCopies(cache, target)) {
+      if (copy === null || !isCreatedByRollout(copy, guard)) continue;
+      if (!isDeferred && hasFieldValues(copy, disabledFields)) continue;
+      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
+    }
+    return requests;
+  };
+  return {
+    ...router,
+    abilities: { ...router.abilities, header: true, cookie: true, headerPatterns: adapter.headerPatterns },
+    preview: { permissions: [], ownPod: false, findPublicAddress: adapter.address ?? (() => null) },
+    check: (cache, target, original) => {
+      const findings = router.check(cache, target, original);
+      if (original !== undefined || target.preview === undefined) return findings;
+      const { cohort } = target.preview;
+      const reason = adapter.describeObstacle(cohort);
+      if (reason === null) return findings;
+      return [...findings, ...target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort))];
+    },
+    readTraffic: (cache, target, original) => {
+      const traffic = router.readTraffic(cache, target, original);
+      const cohort = target.preview?.cohort;
+      if (!traffic.ok || cohort === undefined) return traffic;
+      const isOpen = listCanaryCopies(cache, target).every(({ copy }) => hasFieldValues(copy, adapter.open(cohort)));
+      return ok({ ...traffic.value, cohort: isOpen ? cohort : null });
+    },
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
+      const cohort = target.preview?.cohort;
+      if (!weightRequests.ok || cohort === undefined) return weightRequests;
+      const desiredFields = desiredTraffic.cohort === null ? adapter.listClosedFields(cohort) : adapter.open(cohort);
+      let requests = weightRequests.value;
+      for (const { ref, copy } of listCanaryCopies(cache, target)) {
+        const operations: PatchOperation[] = [];
+        for (const [pointer, value] of desiredFields) {
+          const currentValue = copy === null ? null : (getValueAtPointer(copy, pointer) ?? null);
+          if (currentValue === value) continue;
+          operations.push(value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value));
+        }
+        requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
+      }
+      return ok(requests);
+    },
+    planRollback: (cache, target, guard, original) =>
+      addPreviewRollback(router.planRollback(cache, target, guard, original), { cache, target, guard }, false),
+    planDeferredRollback: (cache, target, guard) =>
+      addPreviewRollback(router.planDeferredRollback(cache, target, guard), { cache, target, guard }, true),
+    verify: (cache, target, desiredTraffic, original) => {
+      const { cohort } = desiredTraffic;
+      const pendingCopy = listCanaryCopies(cache, target).find(
+        ({ copy }) => cohort !== null && !hasFieldValues(copy, adapter.open(cohort)),
+      );
+      if (pendingCopy !== undefined)
+        return {
+          kind: 'pending',
+          waitingFor: `${formatObjectRef(pendingCopy.ref)} to route preview traffic to the canary`,
+        };
+      return router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
+    },
+  };
+};

@@ -1,0 +1,329 @@
+import type { Finding } from '../../../../base/findings/finding.ts';
+import {
+  type FencingGuard,
+  type FencingToken,
+  truncateNameWithHash,
+} from '../../../../base/kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildJsonPatchRequest,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import {
+  buildTemporaryObjectCreateRequest,
+  buildTemporaryObjectDeleteRequest,
+  isCreatedByRollout,
+  MANAGED_BY_LABEL,
+  MANAGED_BY_VALUE,
+  type ManagedObjectContent,
+} from '../../../../base/kube/objects/managed.ts';
+import {
+  formatObjectRef,
+  getApiGroup,
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  type Permission,
+  toCacheKey,
+  type WriteRequest,
+} from '../../../../base/kube/objects/objects.ts';
+import { buildAnnotationsForCanaryObject } from '../../../../base/kube/objects/tracking.ts';
+import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
+import { HEADER_PATTERN_TYPES } from '../../../../base/model/header-pattern.ts';
+import type { Target } from '../../../../base/model/target.ts';
+import type { Cohort, Verification } from '../../../../base/model/traffic.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../../../base/ports/traffic-router.ts';
+import { ok, problem, type Result } from '../../../../base/util/units.ts';
+import { buildPreviewUnsupportedFinding, isRouteAnnotatedByThisRollout } from '../findings.ts';
+import { buildFencingTokenTest } from '../patches.ts';
+import { readUserRoute, type SiblingPair } from '../sibling/copies.ts';
+import { selectWeakestVerification } from '../status.ts';
+import type { PreviewRouteAdapter } from './adapter.ts';
+
+const MAX_NAME_LENGTH = 253;
+
+/** A user's route paired with its preview route. */
+interface PreviewPair extends SiblingPair {
+  readonly adapter: PreviewRouteAdapter;
+}
+
+/**
+ * Names the preview route `preview-checkout` for the route `checkout`, or `preview-shop-checkout` for the route `shop`.
+ * The Service is part of the name, because rollouts of several Services may share a route.
+ */
+const buildPreviewRouteRef = (ref: ObjectRef, service: string | null): ObjectRef => ({
+  ...ref,
+  name: truncateNameWithHash(
+    `preview-${ref.name}${service === null || ref.name === service ? '' : `-${service}`}`,
+    MAX_NAME_LENGTH,
+  ),
+});
+
+const findPreviewAdapter = (adapters: readonly PreviewRouteAdapter[], ref: ObjectRef): PreviewRouteAdapter | null =>
+  adapters.find(({ handlesKind }) => handlesKind(ref)) ?? null;
+
+/**
+ * Pairs each of the user's routes with its preview route. Returns an empty list if the rollout needs no preview routes,
+ * as when the preview uses the canary's own pods.
+ */
+const listRoutesWithPreviewRoutes = (
+  adapters: readonly PreviewRouteAdapter[],
+  cache: ObjectCache,
+  target: Target,
+): readonly PreviewPair[] => {
+  if (findServiceForHeaderOrCookieRoute(target) === null) return [];
+  const pairs: PreviewPair[] = [];
+  for (const ref of target.routes) {
+    const adapter = findPreviewAdapter(adapters, ref);
+    if (adapter === null) continue;
+    const copyRef = buildPreviewRouteRef(ref, target.service);
+    pairs.push({
+      adapter,
+      ref,
+      userRoute: getCachedObject(cache, ref),
+      copyRef,
+      copy: getCachedObject(cache, copyRef),
+    });
+  }
+  return pairs;
+};
+
+const doesPreviewRoutePointAtService = ({ adapter, copy }: PreviewPair, service: string): boolean => {
+  const names = copy === null ? [] : adapter.listServiceFields(copy);
+  return names.length > 0 && names.every(([, name]) => name === service);
+};
+
+/**
+ * Builds a JSON Patch test of the annotation that holds the preview's header or cookie condition. Returns an empty list
+ * if the condition is in the route's spec.
+ */
+const buildConditionAnnotationTests = (
+  { adapter }: PreviewPair,
+  annotations: ManagedObjectContent['annotations'],
+): readonly PatchOperation[] => {
+  const key = adapter.conditionAnnotation;
+  if (key === undefined) return [];
+  return [buildTestOperation(buildAnnotationPointer(key), annotations?.[key] ?? 'nothing')];
+};
+
+const hasPreviewCondition = ({ adapter, copy }: PreviewPair): boolean =>
+  adapter.conditionAnnotation === undefined || copy?.metadata.annotations?.[adapter.conditionAnnotation] !== undefined;
+
+/** Builds a patch that points the preview route at a Service, regardless of its current backend. */
+const buildPatchPointingPreviewAtService = (
+  { adapter, copyRef }: PreviewPair,
+  copy: KubeObject,
+  service: string,
+  token: FencingToken,
+  conditionTests: readonly PatchOperation[] = [],
+): WriteRequest =>
+  buildJsonPatchRequest(copyRef, [
+    buildFencingTokenTest(copyRef, token),
+    ...conditionTests,
+    ...adapter
+      .listServiceFields(copy)
+      .map(([pointer, , naming]) => buildAddOperation(pointer, naming?.(service) ?? service)),
+  ]);
+
+/**
+ * Builds the requests that point the preview route at the new version. A missing route is first created pointing at
+ * stable. A create request cannot test that this run still holds the lock, so a late one must not expose the new
+ * version.
+ */
+const planPreviewRoute = (
+  pair: PreviewPair,
+  target: Target,
+  { service, to, cohort }: { readonly service: string; readonly to: string; readonly cohort: Cohort },
+  guard: FencingGuard,
+): Result<readonly WriteRequest[], string> => {
+  const { adapter, ref, userRoute, copyRef, copy } = pair;
+  if (copy !== null) {
+    if (!hasPreviewCondition(pair)) return problem(`${formatObjectRef(copyRef)} lost its match condition`);
+    if (doesPreviewRoutePointAtService(pair, to)) return ok([]);
+    const conditionTests = buildConditionAnnotationTests(pair, copy.metadata.annotations);
+    return ok([buildPatchPointingPreviewAtService(pair, copy, to, guard.holder, conditionTests)]);
+  }
+  if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
+  const content = adapter.copy(userRoute, service, cohort);
+  if (!content.ok) return problem(`${formatObjectRef(ref)}: ${content.problem}`);
+  // The annotations are copied because they select the controller and configure authentication, such as Kong's plugins.
+  const createRequest = buildTemporaryObjectCreateRequest(
+    copyRef,
+    { annotations: buildAnnotationsForCanaryObject(userRoute), ...content.value },
+    target,
+    guard,
+  );
+  const conditionTests = buildConditionAnnotationTests(pair, content.value.annotations);
+  return ok([
+    createRequest,
+    buildPatchPointingPreviewAtService(
+      pair,
+      { ...userRoute, ...content.value.fields },
+      to,
+      guard.holder,
+      conditionTests,
+    ),
+  ]);
+};
+
+const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | null => {
+  const { adapter, copyRef, copy } = pair;
+  if (copy === null || !doesPreviewRoutePointAtService(pair, service))
+    return { kind: 'pending', waitingFor: `${formatObjectRef(copyRef)} to route to Service ${service}` };
+  return adapter.readStatus?.({ ref: copyRef, object: copy }) ?? null;
+};
+
+const listPreviewPermissions = (
+  kinds: readonly SupportedRouteKind[],
+  adapters: readonly PreviewRouteAdapter[],
+): readonly Permission[] =>
+  kinds
+    .filter((kind) => adapters.some(({ handlesKind }) => handlesKind(kind)))
+    .map((kind) => ({
+      group: getApiGroup(kind),
+      resource: kind.plural,
+      verbs: ['get', 'create', 'patch', 'delete'],
+      why: 'create and delete the preview route',
+    }));
+
+const checkPreviewSupport = (
+  adapters: readonly PreviewRouteAdapter[],
+  cache: ObjectCache,
+  target: Target,
+  cohort: Cohort,
+): readonly Finding[] =>
+  target.routes.flatMap((ref) => {
+    const adapter = findPreviewAdapter(adapters, ref);
+    if (adapter === null) return [buildPreviewUnsupportedFinding(ref, `${ref.kind} cannot match on headers`, cohort)];
+    const object = getCachedObject(cache, ref);
+    if (object === null || isRouteAnnotatedByThisRollout({ object }, target)) return [];
+    const content = adapter.copy(object, target.service ?? '', cohort);
+    if (!content.ok) return [buildPreviewUnsupportedFinding(ref, content.problem, cohort)];
+    const reason = adapter.describeObstacle?.(readUserRoute(cache, ref, object), cohort) ?? null;
+    return reason === null ? [] : [buildPreviewUnsupportedFinding(ref, reason, cohort)];
+  });
+
+/** Adds previews to a router by creating a preview route next to each of the user's routes. */
+export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly PreviewRouteAdapter[]): TrafficRouter => {
+  const listPairs = (cache: ObjectCache, target: Target): readonly PreviewPair[] =>
+    listRoutesWithPreviewRoutes(adapters, cache, target);
+  const listPreviewRouteRefs = (target: Target): readonly ObjectRef[] => {
+    if (findServiceForHeaderOrCookieRoute(target) === null) return [];
+    return target.routes
+      .filter((ref) => findPreviewAdapter(adapters, ref) !== null)
+      .map((ref) => buildPreviewRouteRef(ref, target.service));
+  };
+  const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[] =>
+    listPreviewRouteRefs(target).flatMap((ref) => buildTemporaryObjectDeleteRequest(cache, ref, guard) ?? []);
+  /**
+   * Builds the patches that point the preview routes back at stable. Like every rollback patch, they test the
+   * annotation that allows a rollback.
+   */
+  const planPreviewRollback = (
+    cache: ObjectCache,
+    target: Target,
+    guard: FencingGuard,
+    isDeferred: boolean,
+  ): readonly WriteRequest[] => {
+    const { service } = target;
+    if (service === null) return [];
+    const requests: WriteRequest[] = [];
+    for (const pair of listPairs(cache, target)) {
+      if (pair.copy === null || !isCreatedByRollout(pair.copy, guard)) continue;
+      if (isDeferred || !doesPreviewRoutePointAtService(pair, service))
+        requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.wayBack));
+    }
+    return requests;
+  };
+  const headerPatterns = HEADER_PATTERN_TYPES.filter((type) =>
+    adapters.every((adapter) => adapter.headerPatterns.includes(type)),
+  );
+  return {
+    ...router,
+    abilities: { ...router.abilities, header: true, cookie: true, headerPatterns },
+    preview: {
+      permissions: listPreviewPermissions(router.kinds, adapters),
+      ownPod: true,
+      findPublicAddress: (object, service) =>
+        adapters.find(({ handlesKind }) => handlesKind(object))?.address?.(object, service) ?? null,
+    },
+    // Auto-detection skips routes that this action created, because an orphaned preview route also routes to stable.
+    selectRoutes: (objects, service) =>
+      router.selectRoutes(
+        objects.filter(({ metadata }) => metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE),
+        service,
+      ),
+    listCreatedObjects: (target) => [...(router.listCreatedObjects?.(target) ?? []), ...listPreviewRouteRefs(target)],
+    listReads: (target) => [...router.listReads(target), ...listPreviewRouteRefs(target)],
+    check: (cache, target, original) => {
+      const findings = router.check(cache, target, original);
+      if (original !== undefined || target.preview === undefined) return findings;
+      return [...findings, ...checkPreviewSupport(adapters, cache, target, target.preview.cohort)];
+    },
+    readTraffic: (cache, target, original) => {
+      const traffic = router.readTraffic(cache, target, original);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
+      if (!traffic.ok || previewService === null) return traffic;
+      const isOpen = listPairs(cache, target).every(
+        (pair) => doesPreviewRoutePointAtService(pair, previewService) && hasPreviewCondition(pair),
+      );
+      return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
+    },
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
+      const { service } = target;
+      const previewService = findServiceForHeaderOrCookieRoute(target);
+      if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
+      // When routing by the `match` input ends, its route is deleted instead of being pointed at stable. Otherwise the
+      // matching users would be excluded from the weighted split.
+      if (desiredTraffic.cohort === null && routesUsersByHeaderOrCookie(target))
+        return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
+      if (desiredTraffic.cohort === null) {
+        const disableRequests: WriteRequest[] = [];
+        for (const pair of listPairs(cache, target)) {
+          if (pair.copy !== null && !doesPreviewRoutePointAtService(pair, service))
+            disableRequests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.holder));
+        }
+        return ok([...disableRequests, ...weightRequests.value]);
+      }
+      const requests: WriteRequest[] = [];
+      for (const pair of listPairs(cache, target)) {
+        const previewRequests = planPreviewRoute(
+          pair,
+          target,
+          { service, to: previewService, cohort: desiredTraffic.cohort },
+          guard,
+        );
+        if (!previewRequests.ok) return previewRequests;
+        requests.push(...previewRequests.value);
+      }
+      return ok([...weightRequests.value, ...requests]);
+    },
+    planRollback: (cache, target, guard, original) => [
+      ...planPreviewRollback(cache, target, guard, false),
+      ...router.planRollback(cache, target, guard, original),
+    ],
+    planDeferredRollback: (cache, target, guard) => [
+      ...planPreviewRollback(cache, target, guard, true),
+      ...router.planDeferredRollback(cache, target, guard),
+    ],
+    restore: (cache, target, original, guard) => [
+      ...planPreviewRemoval(cache, target, guard),
+      ...router.restore(cache, target, original, guard),
+    ],
+    verify: (cache, target, desiredTraffic, original) => {
+      const weightVerification = router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
+      const previewService = findServiceForHeaderOrCookieRoute(target);
+      if (desiredTraffic.cohort === null || previewService === null) return weightVerification;
+      const verifications = listPairs(cache, target).flatMap((pair) => verifyPreviewRoute(pair, previewService) ?? []);
+      return selectWeakestVerification([...verifications, weightVerification]) ?? weightVerification;
+    },
+    listWrittenFields: (cache, target) => ({
+      ...router.listWrittenFields(cache, target),
+      ...Object.fromEntries(listPreviewRouteRefs(target).map((ref) => [toCacheKey(ref), ['spec']])),
+    }),
+  };
+};

@@ -1,0 +1,337 @@
+// Finds and writes the canary's copy of a route, and compares it with the user's route.
+
+import {
+  buildFencingTokenPath,
+  type FencingGuard,
+  readFencingToken,
+  truncateNameWithHash,
+} from '../../../../base/kube/objects/fencing-tokens.ts';
+import {
+  applyJsonPatch,
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestAbsentOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import {
+  buildTemporaryObjectCreateRequest,
+  isCreatedByRollout,
+  MANAGED_BY_LABEL,
+  MANAGED_BY_VALUE,
+} from '../../../../base/kube/objects/managed.ts';
+import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
+  type KubeObject,
+  type ListRef,
+  type ObjectCache,
+  type ObjectRef,
+  toCacheKey,
+  type WriteRequest,
+} from '../../../../base/kube/objects/objects.ts';
+import type { Target } from '../../../../base/model/target.ts';
+import { asArray, asRecord, asString, toCanonicalJson } from '../../../../base/util/shape.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../../base/util/units.ts';
+import { buildFencingTokenTest } from '../patches.ts';
+import type { Unvalidated } from '../typed-fields.ts';
+import type {
+  RouteFieldValue,
+  RouteLocation,
+  SharedRouteField,
+  SiblingRouteAdapter,
+  TargetWithServices,
+  UserRoute,
+} from './adapter.ts';
+
+/** One of the user's routes, paired with its copy for the canary. */
+export interface SiblingPair {
+  readonly ref: ObjectRef;
+  /** The user's route, or null if it does not exist. */
+  readonly userRoute: KubeObject | null;
+  readonly copyRef: ObjectRef;
+  /** The canary's copy of the route, or null if it does not exist. */
+  readonly copy: KubeObject | null;
+}
+
+/** Returns null if the target has no stable or canary Service, because a router that copies routes needs both. */
+export const toTargetWithServices = (target: Target): TargetWithServices | null => {
+  const { service, canaryService } = target;
+  return service === null || canaryService === null ? null : { ...target, service, canaryService };
+};
+
+/**
+ * Names the canary's copy `checkout-canary` for the route `checkout` of Service `checkout`, or `shop-checkout-canary`
+ * for the route `shop`. The Service is part of the name, because rollouts of several Services may share a route.
+ */
+const buildCanaryCopyRef = (
+  ref: ObjectRef,
+  { service, canaryService }: TargetWithServices,
+  { nameLimit }: SiblingRouteAdapter,
+): ObjectRef => ({
+  ...ref,
+  name: truncateNameWithHash(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, nameLimit),
+});
+
+export const listCanaryCopyRefs = (target: Target, adapter: SiblingRouteAdapter): readonly ObjectRef[] => {
+  const targetWithServices = toTargetWithServices(target);
+  if (targetWithServices === null) return [];
+  return target.routes.map((ref) => buildCanaryCopyRef(ref, targetWithServices, adapter));
+};
+
+export const listRoutesWithCanaryCopies = (
+  cache: ObjectCache,
+  target: Target,
+  adapter: SiblingRouteAdapter,
+): readonly SiblingPair[] => {
+  const targetWithServices = toTargetWithServices(target);
+  if (targetWithServices === null) return [];
+  return target.routes.map((ref) => {
+    const copyRef = buildCanaryCopyRef(ref, targetWithServices, adapter);
+    return { ref, userRoute: getCachedObject(cache, ref), copyRef, copy: getCachedObject(cache, copyRef) };
+  });
+};
+
+/**
+ * Lists the user's routes, each paired with the canary's copy of it, if this rollout created that copy. An unrelated
+ * object that happens to have the copy's name is left out, so that it is never written.
+ */
+export const listRoutesWithOwnedCanaryCopies = (
+  cache: ObjectCache,
+  target: Target,
+  adapter: SiblingRouteAdapter,
+  guard: FencingGuard,
+): readonly PairWithCopy[] =>
+  listRoutesWithCanaryCopies(cache, target, adapter).filter(
+    (pair): pair is PairWithCopy => pair.copy !== null && isCreatedByRollout(pair.copy, guard),
+  );
+
+type PairWithCopy = SiblingPair & { readonly copy: KubeObject };
+
+export const buildSameKindListRef = (ref: ObjectRef): ListRef => createListRef(ref, ref.namespace);
+
+export const readUserRoute = (cache: ObjectCache, ref: ObjectRef, object: KubeObject): UserRoute => ({
+  ref,
+  object,
+  siblings: getCachedList(cache, buildSameKindListRef(ref)).filter(
+    ({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE,
+  ),
+});
+
+/** Converts a route's locations to the JSON that is saved in the rollout's `original` state. */
+export const serializeRouteLocations = (locations: readonly RouteLocation[]): Json =>
+  locations.map(({ text, signature }) => ({ text, signature }));
+
+/**
+ * Parses the locations that a route had when the rollout started. The saved state comes from the cluster, so malformed
+ * entries are dropped.
+ */
+export const parseSavedRouteLocations = (original: Json | undefined, ref: ObjectRef): readonly RouteLocation[] => {
+  const locations: RouteLocation[] = [];
+  for (const value of asArray(asRecord(original)[toCacheKey(ref)])) {
+    const saved: Unvalidated<RouteLocation> = asRecord(value);
+    const signature = asString(saved.signature);
+    if (signature !== null) locations.push({ signature, text: asString(saved.text) ?? 'a rule' });
+  }
+  return locations;
+};
+
+/** Values from the cluster are cut to this many characters, to keep messages readable. */
+const MAX_QUOTED_LENGTH = 80;
+const formatFieldValue = (value: unknown): string =>
+  value == null ? 'absent' : toCanonicalJson(value).slice(0, MAX_QUOTED_LENGTH);
+
+/**
+ * Explains why the canary's copy of a route may be served by a different controller than the user's route. Returns null
+ * if nothing suggests that.
+ */
+export const describeControllerMismatch = (
+  { ref, userRoute, copyRef, copy }: SiblingPair,
+  adapter: SiblingRouteAdapter,
+): string | null => {
+  if (userRoute === null || copy === null) return null;
+  const differsInCopy = ({ pointer, value }: SharedRouteField): boolean =>
+    toCanonicalJson(getValueAtPointer(copy, pointer) ?? null) !== toCanonicalJson(value);
+  const sharedField = adapter.sharedFields(userRoute).find(differsInCopy);
+  if (sharedField === undefined) return null;
+  const copyValue = formatFieldValue(getValueAtPointer(copy, sharedField.pointer));
+  const userValue = formatFieldValue(sharedField.value);
+  return `${formatObjectRef(copyRef)}: ${sharedField.text} is ${copyValue}, but ${userValue} in ${formatObjectRef(ref)}. A different controller may serve it`;
+};
+
+const findMissingRouteLocation = (
+  locations: readonly RouteLocation[],
+  expectedLocations: readonly RouteLocation[],
+): RouteLocation | null =>
+  expectedLocations.find(({ signature }) => !locations.some((location) => location.signature === signature)) ?? null;
+
+/**
+ * Describes another client's edit that breaks the traffic split, in the user's route or in the canary's copy of it.
+ * Returns null if there is none.
+ */
+export const describeOutsideRouteEdit = (
+  pair: SiblingPair,
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
+  original: Json | undefined,
+): string | null => {
+  const { ref, userRoute, copyRef, copy } = pair;
+  const { namespace, service, canaryService } = target;
+  if (userRoute === null) return `${formatObjectRef(ref)} does not exist`;
+  const locations = adapter.findLocations(userRoute, namespace, service);
+  if (!locations.ok) return `${formatObjectRef(ref)}: ${locations.problem}`;
+  const originalLocations = original === undefined ? locations.value : parseSavedRouteLocations(original, ref);
+  const missingInRoute = findMissingRouteLocation(locations.value, originalLocations);
+  if (missingInRoute !== null)
+    return `${formatObjectRef(ref)}: ${missingInRoute.text} no longer routes to Service ${service}`;
+  if (copy === null) return null;
+  const copyLocations = adapter.findLocations(copy, namespace, canaryService);
+  if (!copyLocations.ok) return `${formatObjectRef(copyRef)}: ${copyLocations.problem}`;
+  const missingInCopy = findMissingRouteLocation(copyLocations.value, originalLocations);
+  if (missingInCopy !== null)
+    return `${formatObjectRef(copyRef)}: ${missingInCopy.text} no longer routes to Service ${canaryService}`;
+  return describeControllerMismatch(pair, adapter);
+};
+
+/**
+ * Lists the hosts and paths to stable that were added to the user's route during the rollout. The canary's copy of the
+ * route does not have them.
+ */
+export const listAddedRouteLocations = (
+  { ref, userRoute }: SiblingPair,
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
+  original: Json,
+): readonly RouteLocation[] => {
+  const locations = userRoute === null ? null : adapter.findLocations(userRoute, target.namespace, target.service);
+  const originalSignatures = new Set(parseSavedRouteLocations(original, ref).map(({ signature }) => signature));
+  return locations?.ok === true ? locations.value.filter(({ signature }) => !originalSignatures.has(signature)) : [];
+};
+
+/** Reads the canary's weight from its copy of the route. The weight is 0 if the copy does not exist. */
+export const readCanaryCopyWeight = (
+  { copy, copyRef }: SiblingPair,
+  adapter: SiblingRouteAdapter,
+): Result<BasisPoints, string> => {
+  const share = copy === null ? 0 : adapter.read(copy);
+  return share !== null && share <= ALL_TRAFFIC
+    ? ok(share)
+    : problem(`${formatObjectRef(copyRef)}: ${adapter.field} no longer holds a weight set by this rollout`);
+};
+
+/** Builds a JSON Patch test of a field's current value, or of its absence. */
+const buildPatchTestForCurrentValue = (copy: KubeObject, pointer: string): PatchOperation => {
+  const value = getValueAtPointer(copy, pointer);
+  return value === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, value as Json);
+};
+
+/**
+ * Builds JSON Patch tests that the canary's copy of a route still selects the same controller as the user's route, for
+ * example by ingress class. Otherwise an unknown controller could apply the copy's weight.
+ */
+const buildSameControllerPatchTests = (
+  userRoute: KubeObject | null,
+  adapter: SiblingRouteAdapter,
+  share: BasisPoints,
+): readonly PatchOperation[] =>
+  userRoute === null || share === 0
+    ? []
+    : adapter.sharedFields(userRoute).map(({ pointer, value }) => buildTestOperation(pointer, value));
+
+/**
+ * Builds the request that creates the canary's copy of a route, always with weight 0. A create request cannot test that
+ * this run still holds the lock, so a late one must not shift traffic.
+ *
+ * The copy gets the annotation that allows a rollback only if the user's route still has it. The promotion removes that
+ * annotation.
+ */
+const buildCanaryRouteCreateRequest = (
+  pair: SiblingPair,
+  userRoute: KubeObject,
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
+  guard: FencingGuard,
+): WriteRequest => {
+  const request = buildTemporaryObjectCreateRequest(pair.copyRef, adapter.copy(userRoute, target), target, guard);
+  const operations = adapter
+    .write(0, target)
+    .filter(([, value]) => value !== null)
+    .map(([pointer, value]) => buildAddOperation(pointer, value));
+  const canRollBack = readFencingToken(userRoute, guard.wayBack) === guard.wayBack.value;
+  if (!canRollBack) operations.push(buildRemoveOperation(buildFencingTokenPath(pair.ref.kind, guard.wayBack)));
+  return { ...request, body: applyJsonPatch(request.body, operations) };
+};
+
+const isSameJsonValue = (a: unknown, b: unknown): boolean => toCanonicalJson(a ?? null) === toCanonicalJson(b ?? null);
+
+/** Builds JSON Patch operations that set each field to its value, or remove the field if the value is null. */
+const buildSetFieldOperations = (changes: readonly RouteFieldValue[]): readonly PatchOperation[] =>
+  changes.map(([pointer, value]) =>
+    value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value),
+  );
+
+/**
+ * Sets the canary weight. Creates the canary's copy of the route if it is missing, and otherwise patches its weight.
+ */
+export const planCanaryCopyWeight = (
+  pair: SiblingPair,
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
+  share: BasisPoints,
+  guard: FencingGuard,
+): Result<readonly WriteRequest[], string> => {
+  const { ref, userRoute, copyRef, copy } = pair;
+  if (copy === null) {
+    if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
+    const createRequest = buildCanaryRouteCreateRequest(pair, userRoute, target, adapter, guard);
+    if (share === 0) return ok([createRequest]);
+    const initialFields = new Map(adapter.write(0, target));
+    const weightOperations = [
+      buildFencingTokenTest(copyRef, guard.holder),
+      buildTestOperation(adapter.weightAt, adapter.zeroWeight),
+      ...buildSameControllerPatchTests(userRoute, adapter, share),
+      ...buildSetFieldOperations(
+        adapter.write(share, target).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
+      ),
+    ];
+    return ok([createRequest, buildJsonPatchRequest(copyRef, weightOperations)]);
+  }
+  const changes = adapter
+    .write(share, target)
+    .filter(([pointer, value]) => !isSameJsonValue(getValueAtPointer(copy, pointer), value));
+  if (changes.length === 0) return ok([]);
+  const operations = [
+    buildTestOperation('/metadata/uid', copy.metadata.uid ?? ''),
+    buildFencingTokenTest(copyRef, guard.holder),
+    ...buildSameControllerPatchTests(userRoute, adapter, share),
+    ...changes.map(([pointer]) => buildPatchTestForCurrentValue(copy, pointer)),
+    ...buildSetFieldOperations(changes),
+  ];
+  return ok([buildJsonPatchRequest(copyRef, operations)]);
+};
+
+/**
+ * Builds a patch that sets the weight in the canary's copy of a route to 0, whatever the current weight is and
+ * whichever run holds the lock.
+ */
+export const buildCanaryRouteRollbackPatch = (
+  { copyRef }: PairWithCopy,
+  target: Target,
+  adapter: SiblingRouteAdapter,
+  { wayBack }: FencingGuard,
+): WriteRequest =>
+  buildJsonPatchRequest(copyRef, [
+    buildFencingTokenTest(copyRef, wayBack),
+    ...buildSetFieldOperations(adapter.listRollbackFields?.(target) ?? []),
+    buildAddOperation(adapter.weightAt, adapter.zeroWeight),
+  ]);
+
+export const isCanaryCopyRolledBack = (copy: KubeObject, target: Target, adapter: SiblingRouteAdapter): boolean =>
+  adapter.read(copy) === 0 &&
+  (adapter.listRollbackFields?.(target) ?? []).every(([pointer, value]) =>
+    isSameJsonValue(getValueAtPointer(copy, pointer), value),
+  );

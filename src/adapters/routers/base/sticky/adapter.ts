@@ -1,0 +1,65 @@
+import type { Finding } from '../../../../base/findings/finding.ts';
+import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
+import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
+import type { StickyCookie } from '../../../../base/model/sticky.ts';
+import type { Target } from '../../../../base/model/target.ts';
+import type { Json } from '../../../../base/util/units.ts';
+import { createRouteFinding } from '../findings.ts';
+
+export type StickyVersion = 'stable' | 'canary';
+
+/** A route of a rollout that has `sticky: true`, together with the cookie that pins clients to a version. */
+export interface StickyRoute {
+  readonly ref: ObjectRef;
+  readonly object: KubeObject;
+  readonly target: Target;
+  readonly cookie: StickyCookie;
+  /** The value that `StickyAdapter.recordOriginal` returned before the first write. */
+  readonly original: Json;
+  /** The round that `write` sets. A cookie for stable from another round must not pin its client. */
+  readonly round?: number | undefined;
+}
+
+/** Returns the text that makes a cookie's name or value specific to the route's round. */
+export const getStickyRoundSuffix = ({ round }: Pick<StickyRoute, 'round'>): string =>
+  round === undefined ? '' : `-r${round}`;
+
+/** Describes how one router pins a client to stable or the canary with a cookie. Its functions are pure. */
+export interface StickyAdapter {
+  /** The route kinds that support sticky sessions, as text for messages. */
+  readonly kinds: string;
+  /** Checks that the route supports sticky sessions, before the first write. */
+  readonly check: (route: StickyRoute) => readonly Finding[];
+  /**
+   * Returns the route without the added rules that match the sticky session cookie. The code that sets weights must not
+   * see them. All other rules keep their indexes.
+   */
+  readonly hide?: (route: StickyRoute) => KubeObject;
+  /** Returns the user's original value of a field that `write` replaces. */
+  readonly recordOriginal?: (route: StickyRoute) => Json;
+  /** Lists the versions to which a cookie currently pins clients, regardless of the weights. */
+  readonly listPinnedVersions: (route: StickyRoute) => readonly StickyVersion[];
+  /** Returns true if every rule sets the cookie and routes by it, for both versions. */
+  readonly isPinned: (route: StickyRoute) => boolean;
+  /**
+   * Builds the operations that start or stop pinning clients, or none if nothing has to change. The route already has
+   * its new weights.
+   */
+  readonly write: (route: StickyRoute, shouldPin: boolean) => readonly PatchOperation[];
+  /**
+   * Builds the operations that unpin clients from the canary in a rollback. The operations must stay valid after any
+   * later `write`, and must test the list positions that they rely on.
+   */
+  readonly release: (route: StickyRoute) => readonly PatchOperation[];
+  /** Builds the operations that remove all sticky session settings that `write` added. */
+  readonly remove: (route: StickyRoute) => readonly PatchOperation[];
+  /** Lists the fields that `write` changes, for display in a plan. */
+  readonly listWrittenFields: (route: StickyRoute) => readonly string[];
+}
+
+/** Reports a route that does not support sticky sessions. `reason` completes the message after a colon. */
+export const buildStickyUnsupportedFinding = (
+  route: Pick<StickyRoute, 'ref'>,
+  reason: string,
+  advice: string,
+): Finding => createRouteFinding('sticky-route-unsupported', route, ` does not support \`sticky\`: ${reason}`, advice);

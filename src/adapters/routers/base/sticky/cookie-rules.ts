@@ -1,0 +1,338 @@
+// Implements sticky sessions for routers that can set a response header per backend and match on `Cookie`.
+//
+// Both backends of a weighted rule set the cookie, and two copies of the rule (the cookie rules) route by it. A cookie
+// for the canary alone is not enough: clients without one would be reassigned on each request, until all are on the
+// canary (fluxcd/flagger#1647).
+//
+// The rules that match the sticky session cookie stay in the route from the first canary backend to the end of the
+// rollout. While they are not needed, they match a value that no client has. Rule indexes therefore never move, which
+// keeps the rollback patch valid that was prepared in advance for the watchdog.
+import type { Finding } from '../../../../base/findings/finding.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  type PatchOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { buildCookieHeaderRegex } from '../../../../base/model/cohort-text.ts';
+import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
+import type { Json } from '../../../../base/util/units.ts';
+import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
+import { cloneJsonWithChanges } from '../weighted/entries.ts';
+import { hasStableBackend, listBackendsByRole, pairStableAndCanaryBackends } from '../weighted/rules.ts';
+import {
+  buildStickyUnsupportedFinding,
+  getStickyRoundSuffix,
+  type StickyAdapter,
+  type StickyRoute,
+  type StickyVersion,
+} from './adapter.ts';
+
+/** A rule in the user's route that has stable as a backend. */
+export interface SourceRule {
+  readonly rule: RouteRule;
+  readonly fields: UnknownRecord;
+}
+
+/** Describes how one route kind writes the rules that route by the sticky session cookie. Its functions are pure. */
+export interface CookieRuleFormat {
+  readonly kinds: string;
+  /**
+   * `list` names the field of `spec` that holds the route's rules. `matches` names the field of a rule that holds its
+   * match conditions.
+   */
+  readonly list: string;
+  readonly matches: string;
+  /** The field of a backend that holds its response headers. */
+  readonly headers: string;
+  /**
+   * Where the rules that match the sticky session cookie are inserted. If the router uses the first matching rule, they
+   * go directly before the rule that they copy. Otherwise they go at the end.
+   */
+  readonly position: 'before' | 'end';
+  readonly rules: RouteAdapter['parseRules'];
+  /** Builds a copy of the rule that also matches the `Cookie` header against the pattern, and has only this backend. */
+  readonly copy: (route: StickyRoute, rule: UnknownRecord, pattern: string, backend: UnknownRecord) => UnknownRecord;
+  /**
+   * Returns the backend's `headers` field with this `Set-Cookie` value, or without one if it is null. Returns undefined
+   * if the field would be empty.
+   */
+  readonly withCookie: (headers: unknown, setCookie: string | null) => unknown;
+  /**
+   * Returns true if the rules that match the sticky session cookie must also set it in their responses, as Traefik
+   * requires.
+   */
+  readonly repeatsCookie?: (route: StickyRoute) => boolean;
+  readonly check: (route: StickyRoute, sources: readonly SourceRule[]) => readonly Finding[];
+  /** Returns the field path of the rules that match the sticky session cookie, for display in a plan. */
+  readonly formatFieldPath: (route: StickyRoute) => string;
+  /** Returns the field path of a rule's backend, for display in a plan. */
+  readonly backendField: (rule: RouteRule, backend: Backend) => string;
+}
+
+const VERSIONS: readonly StickyVersion[] = ['canary', 'stable'];
+
+/** The canary's value is the same in every round, so that its clients stay, and the rollback patch stays valid. */
+const getCookieValue = (route: StickyRoute, version: StickyVersion): string =>
+  version === 'stable' ? `${version}${getStickyRoundSuffix(route)}` : version;
+
+const buildVersionCookiePattern = (route: StickyRoute, version: StickyVersion, shouldPin: boolean): string => {
+  const value = shouldPin ? getCookieValue(route, version) : `${version}-released`;
+  return buildCookieHeaderRegex({ kind: 'cookie', name: route.cookie.name, value });
+};
+
+const formatSetCookieHeader = (route: StickyRoute, version: StickyVersion): string =>
+  `${route.cookie.name}=${getCookieValue(route, version)}; Path=/; Max-Age=${route.cookie.maxAge}; HttpOnly`;
+
+/** Returns the route with the round that one of its cookie rules matches. */
+const withRoundOfCookieRule = (route: StickyRoute, rule: UnknownRecord | undefined): StickyRoute => {
+  const [, suffix] = JSON.stringify(rule ?? null).split(`${route.cookie.name}=stable-r`);
+  const round = Number.parseInt(suffix ?? '', 10);
+  return { ...route, round: Number.isNaN(round) ? undefined : round };
+};
+
+const jsonContainsText = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
+
+interface CookieRule {
+  readonly index: number;
+  readonly fields: UnknownRecord;
+  readonly version: StickyVersion;
+  readonly pins: boolean;
+}
+
+const listSpecRules = ({ list }: CookieRuleFormat, { object }: StickyRoute): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])[list]).map(asRecord);
+
+const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly CookieRule[] => {
+  const cookieRules: CookieRule[] = [];
+  for (const [index, fields] of listSpecRules(format, route).entries()) {
+    const matches = fields[format.matches];
+    for (const version of VERSIONS) {
+      if (!jsonContainsText(matches, `${route.cookie.name}=${version}`)) continue;
+      const pattern = buildVersionCookiePattern(withRoundOfCookieRule(route, fields), version, true);
+      const pins = jsonContainsText(matches, pattern);
+      cookieRules.push({ index, fields, version, pins });
+    }
+  }
+  return cookieRules;
+};
+
+/**
+ * Replaces the rules that match the sticky session cookie with empty rules, so that other rules keep their indexes.
+ * Cookie rules at the end of the list are dropped instead.
+ */
+const withoutCookieRules = (format: CookieRuleFormat, route: StickyRoute): KubeObject => {
+  const cookieRuleIndexes = new Set(listCookieRules(format, route).map(({ index }) => index));
+  if (cookieRuleIndexes.size === 0) return route.object;
+  const spec = asRecord(route.object['spec']);
+  const specRules = asArray(spec[format.list]);
+  const rules = specRules
+    .slice(0, specRules.findLastIndex((_, index) => !cookieRuleIndexes.has(index)) + 1)
+    .map((rule, index) => (cookieRuleIndexes.has(index) ? {} : rule));
+  return { ...route.object, spec: cloneJsonWithChanges({ ...spec, [format.list]: rules }) };
+};
+
+const readWeightedRules = (
+  format: CookieRuleFormat,
+  object: KubeObject,
+  { target }: StickyRoute,
+): readonly RouteRule[] => {
+  const rules = format.rules(object, target);
+  return rules.ok ? rules.value.filter(({ backends }) => backends[0]?.at.startsWith(`/spec/${format.list}/`)) : [];
+};
+
+const listUserRulesWithStableBackend = (format: CookieRuleFormat, route: StickyRoute): readonly SourceRule[] =>
+  readWeightedRules(format, withoutCookieRules(format, route), route)
+    .filter(hasStableBackend)
+    .map((rule) => ({ rule, fields: listSpecRules(format, route)[rule.index] ?? {} }));
+
+type SplitRule = SourceRule & Readonly<Record<StickyVersion, Backend>>;
+
+/**
+ * Lists the rules that have both a stable and a canary backend. A rule that was added during the rollout has no canary
+ * backend, and stays on stable.
+ */
+const listRulesWithStableAndCanary = (format: CookieRuleFormat, route: StickyRoute): readonly SplitRule[] => {
+  const splitRules: SplitRule[] = [];
+  for (const source of listUserRulesWithStableBackend(format, route)) {
+    const [pair] = pairStableAndCanaryBackends(source.rule).pairs;
+    if (pair?.canary) splitRules.push({ ...source, stable: pair.stable, canary: pair.canary });
+  }
+  return splitRules;
+};
+
+const buildBackendHeaders = (
+  format: CookieRuleFormat,
+  route: StickyRoute,
+  { fields }: Backend,
+  setCookie: string | null,
+): unknown => {
+  const headers = fields[format.headers];
+  const headersWithoutCookie = jsonContainsText(headers, route.cookie.name)
+    ? format.withCookie(headers, null)
+    : headers;
+  return setCookie === null ? headersWithoutCookie : format.withCookie(headersWithoutCookie, setCookie);
+};
+
+const buildSetCookieOperations = (
+  format: CookieRuleFormat,
+  route: StickyRoute,
+  backend: Backend,
+  value: string | null,
+): readonly PatchOperation[] => {
+  const pointer = `${backend.at}/${format.headers}`;
+  const desiredHeaders = buildBackendHeaders(format, route, backend, value);
+  if (toCanonicalJson(desiredHeaders ?? null) === toCanonicalJson(backend.fields[format.headers] ?? null)) return [];
+  return [
+    desiredHeaders === undefined ? buildRemoveOperation(pointer) : buildAddOperation(pointer, desiredHeaders as Json),
+  ];
+};
+
+const buildCookieRules = (
+  format: CookieRuleFormat,
+  route: StickyRoute,
+  split: SplitRule,
+  shouldPin: boolean,
+): readonly Json[] =>
+  VERSIONS.map((version) => {
+    const cookie = shouldPin && format.repeatsCookie?.(route) === true ? formatSetCookieHeader(route, version) : null;
+    const backend = {
+      ...split[version].fields,
+      [format.headers]: buildBackendHeaders(format, route, split[version], cookie),
+    };
+    return cloneJsonWithChanges(
+      format.copy(route, split.fields, buildVersionCookiePattern(route, version, shouldPin), backend),
+    );
+  });
+
+type IndexedRule = readonly [index: number, rule: Json];
+
+/**
+ * Builds the rules that match the sticky session cookie, each with the index that it will have in the route, in
+ * ascending order.
+ */
+const buildCookieRulesWithIndexes = (
+  format: CookieRuleFormat,
+  route: StickyRoute,
+  shouldPin: boolean,
+): readonly IndexedRule[] => {
+  const existingRules = listCookieRules(format, route);
+  const toIndexWithoutCookieRules = (index: number): number =>
+    index - existingRules.filter((copy) => copy.index < index).length;
+  return listRulesWithStableAndCanary(format, route).flatMap((split, splitIndex) => {
+    const start = toIndexWithoutCookieRules(
+      format.position === 'before' ? split.rule.index : listSpecRules(format, route).length,
+    );
+    return buildCookieRules(format, route, split, shouldPin).map(
+      (rule, offset): IndexedRule => [start + VERSIONS.length * splitIndex + offset, rule],
+    );
+  });
+};
+
+const buildRemoveCookieRulesOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] =>
+  listCookieRules(format, route)
+    .toReversed()
+    .map(({ index }) => buildRemoveOperation(`/spec/${format.list}/${index}`));
+
+const buildStickySessionOperations = (
+  format: CookieRuleFormat,
+  route: StickyRoute,
+  shouldPin: boolean,
+): readonly PatchOperation[] => {
+  const cookieOperations = listRulesWithStableAndCanary(format, route).flatMap((split) =>
+    VERSIONS.flatMap((version) =>
+      buildSetCookieOperations(format, route, split[version], shouldPin ? formatSetCookieHeader(route, version) : null),
+    ),
+  );
+  const desiredRules = buildCookieRulesWithIndexes(format, route, shouldPin);
+  const existingRules = listCookieRules(format, route).map(({ index, fields }) => [index, fields]);
+  if (toCanonicalJson(desiredRules) === toCanonicalJson(existingRules)) return cookieOperations;
+  const addOperations = desiredRules.map(([index, rule]) => buildAddOperation(`/spec/${format.list}/${index}`, rule));
+  return [...cookieOperations, ...buildRemoveCookieRulesOperations(format, route), ...addOperations];
+};
+
+const buildRemoveStickinessOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] => [
+  ...readWeightedRules(format, withoutCookieRules(format, route), route).flatMap(({ backends }) =>
+    backends.flatMap((backend) => buildSetCookieOperations(format, route, backend, null)),
+  ),
+  ...buildRemoveCookieRulesOperations(format, route),
+];
+
+/** Stops routing by the canary's cookie. An affected client gets stable's cookie with its next response. */
+const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] =>
+  listCookieRules(format, route)
+    .filter(({ version }) => version === 'canary')
+    .flatMap(({ index, fields }) => {
+      const pointer = `/spec/${format.list}/${index}/${format.matches}`;
+      const backends =
+        readWeightedRules(format, route.object, route).find((rule) => rule.index === index)?.backends ?? [];
+      const disabledMatches = JSON.stringify(fields[format.matches])
+        .split(buildVersionCookiePattern(route, 'canary', true))
+        .join(buildVersionCookiePattern(route, 'canary', false));
+      return [...backends.flatMap(({ identity }) => identity), buildAddOperation(pointer, JSON.parse(disabledMatches))];
+    });
+
+const hasStickySessionsOnAllRules = (format: CookieRuleFormat, route: StickyRoute): boolean => {
+  const splits = listRulesWithStableAndCanary(format, route);
+  const cookieRules = listCookieRules(format, route);
+  const current = withRoundOfCookieRule(route, cookieRules.find(({ version }) => version === 'stable')?.fields);
+  const isVersionPinned = (version: StickyVersion): boolean =>
+    cookieRules.filter((copy) => copy.pins && copy.version === version).length === splits.length &&
+    splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(current, version)));
+  return splits.length > 0 && VERSIONS.every(isVersionPinned);
+};
+
+const checkRuleSupportsStickiness = (
+  format: CookieRuleFormat,
+  route: StickyRoute,
+  { rule, fields }: SourceRule,
+): readonly Finding[] => {
+  const rejectRule = (reason: string, advice: string): readonly Finding[] => [
+    buildStickyUnsupportedFinding(route, `${rule.text} ${reason}`, advice),
+  ];
+  const mentionsHeader = (value: unknown, header: string): boolean =>
+    toCanonicalJson(value ?? null)
+      .toLowerCase()
+      .includes(`"${header}"`);
+  // Sticky sessions need stable to be the rule's only active backend. Any other backend would set no cookie, so its
+  // clients would be reassigned on each request until stable or the canary pinned them.
+  if (
+    listBackendsByRole(rule, 'stable').length > 1 ||
+    listBackendsByRole(rule, 'foreign').some(({ weight }) => weight > 0)
+  )
+    return rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
+  if (mentionsHeader(fields[format.matches], 'cookie'))
+    return rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
+  if (mentionsHeader(fields, 'set-cookie'))
+    return rejectRule(
+      'already changes the Set-Cookie header',
+      'Set that cookie in the application, or remove `sticky`.',
+    );
+  return [];
+};
+
+export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapter => ({
+  kinds: format.kinds,
+  check: (route) => {
+    const sources = listUserRulesWithStableBackend(format, route);
+    return [
+      ...format.check(route, sources),
+      ...sources.flatMap((source) => checkRuleSupportsStickiness(format, route, source)),
+    ];
+  },
+  hide: (route) => withoutCookieRules(format, route),
+  listPinnedVersions: (route) =>
+    listCookieRules(format, route)
+      .filter(({ pins }) => pins)
+      .map(({ version }) => version),
+  isPinned: (route) => hasStickySessionsOnAllRules(format, route),
+  write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
+  release: (route) => buildUnpinCanaryOperations(format, route),
+  remove: (route) => buildRemoveStickinessOperations(format, route),
+  listWrittenFields: (route) => [
+    ...listUserRulesWithStableBackend(format, route).flatMap(({ rule }) =>
+      listBackendsByRole(rule, 'stable').map((backend) => `${format.backendField(rule, backend)}.${format.headers}`),
+    ),
+    format.formatFieldPath(route),
+  ],
+});

@@ -1,0 +1,172 @@
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import type { ServiceHost } from '../../../../base/kube/objects/service-host.ts';
+import { isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
+import type { Json } from '../../../../base/util/units.ts';
+import { ok, problem, type Result } from '../../../../base/util/units.ts';
+import type { Backend, BackendRole, RouteAdapter, RouteRule, ServiceNames } from './adapter.ts';
+import { parseBackendWeight } from './rules.ts';
+
+/** The role, name and keys of one backend, as determined by a route adapter. */
+export interface BackendDescription {
+  /** Whether the backend is stable, the canary or another Service. */
+  readonly role: BackendRole;
+  /** The backend's name in messages. */
+  readonly name: string;
+  /**
+   * A key that is equal for a stable backend and its canary copy, because a list may have several such pairs. It is
+   * usually the port.
+   */
+  readonly pair: string;
+  /**
+   * Identifies the backend. Backends with equal keys are distinguished by their order. The key is saved with the
+   * rollout, so its format must not change.
+   */
+  readonly key: string;
+  /**
+   * The fields that identify the backend, as JSON Pointers relative to its entry, such as `/name` and `/port`. A patch
+   * that addresses the backend by index first tests those of the fields that are set.
+   */
+  readonly identity: readonly string[];
+}
+
+export interface BackendListFormat {
+  /** The name of the backend's field that holds its weight. */
+  readonly weight: string;
+  /** Returns the effective weight of a backend that has no weight field, given the explicit weights in its list. */
+  readonly getDefaultWeight: (written: readonly (number | null)[]) => number;
+  /**
+   * The number of decimal places in a weight, which must match the adapter's `limits`. If unset, weights are integers.
+   */
+  readonly decimals?: 1 | 2;
+}
+
+/**
+ * Classifies a backend as stable, canary or foreign by its Service. A backend without an identifiable Service is
+ * foreign.
+ */
+export const classifyBackendService = (service: ServiceHost | null, serviceNames: ServiceNames): BackendRole => {
+  if (service === null || service.namespace !== serviceNames.namespace) return 'foreign';
+  if (service.name === serviceNames.service) return 'stable';
+  return service.name === serviceNames.canaryService ? 'canary' : 'foreign';
+};
+
+/** Builds JSON Patch tests that the backend at this position is still the one that was read. */
+export const buildBackendIdentityTests = (
+  entry: UnknownRecord,
+  entryPointer: string,
+  identity: BackendDescription['identity'],
+): readonly PatchOperation[] =>
+  identity.flatMap((pointer) => {
+    const value = getValueAtPointer(entry, pointer) ?? '';
+    return value === '' ? [] : [buildTestOperation(`${entryPointer}${pointer}`, value as Json)];
+  });
+
+/** A list format in which a backend without a weight has weight 1. */
+export const DEFAULT_WEIGHT_ONE: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 1 };
+/** A list format in which a backend without a weight gets all traffic if it is the only one, and otherwise none. */
+export const DEFAULT_WEIGHT_ZERO_UNLESS_ALONE: BackendListFormat = {
+  weight: 'weight',
+  getDefaultWeight: (written) => (written.length === 1 ? 1 : 0),
+};
+
+/**
+ * Parses the list of backends at a JSON Pointer. Returns null if the value is not a list, or if a backend or its weight
+ * is invalid.
+ */
+export const parseBackendList = (
+  list: unknown,
+  listPointer: string,
+  describeBackend: (entry: UnknownRecord) => BackendDescription | null,
+  { weight, getDefaultWeight, decimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
+): readonly Backend[] | null => {
+  if (!Array.isArray(list) || !list.every(isRecord)) return null;
+  const weights = list.map((entry) => entry[weight] ?? null);
+  if (!weights.every((value) => value === null || parseBackendWeight(value, decimals) !== null)) return null;
+  const writtenWeights = weights.map((value) => parseBackendWeight(value, decimals));
+  const occurrencesByKey = new Map<string, number>();
+  const backends: Backend[] = [];
+  for (const [index, fields] of list.entries()) {
+    const description = describeBackend(fields);
+    if (description === null) return null;
+    const { role, name, pair, key, identity } = description;
+    const occurrence = occurrencesByKey.get(key) ?? 0;
+    occurrencesByKey.set(key, occurrence + 1);
+    const entryPointer = `${listPointer}/${index}`;
+    backends.push({
+      role,
+      name,
+      pair,
+      at: entryPointer,
+      weightAt: `${entryPointer}/${weight}`,
+      weight: writtenWeights[index] ?? getDefaultWeight(writtenWeights),
+      written: writtenWeights[index] ?? null,
+      key: `${key}#${occurrence}`,
+      identity: buildBackendIdentityTests(fields, entryPointer, identity),
+      fields,
+    });
+  }
+  return backends;
+};
+
+/**
+ * Parses a list of route rules, and fails with the first error. `parseRule` returns a rule, an error message, or null
+ * for an item to skip.
+ */
+export const parseRouteRules = <Item>(
+  list: readonly Item[],
+  parseRule: (item: Item, index: number) => RouteRule | string | null,
+): Result<readonly RouteRule[], string> => {
+  const results = list.map(parseRule);
+  const errorMessage = results.find((result) => typeof result === 'string');
+  return errorMessage === undefined
+    ? ok(results.filter((result): result is RouteRule => result !== null))
+    : problem(errorMessage);
+};
+
+/** Makes a deep copy with some fields replaced. Objects from the API server hold only JSON, so nothing is lost. */
+export const cloneJsonWithChanges = (fields: object, changes: Readonly<Record<string, Json>> = {}): Json =>
+  JSON.parse(JSON.stringify({ ...fields, ...changes }));
+
+/** Builds a JSON Patch operation that inserts a value directly after a list entry. */
+export const buildInsertAfterOperation = ({ at }: Pick<Backend, 'at'>, value: Json): PatchOperation => {
+  const lastSlash = at.lastIndexOf('/');
+  return buildAddOperation(`${at.slice(0, lastSlash)}/${Number(at.slice(lastSlash + 1)) + 1}`, value);
+};
+
+/** Removes a backend from a plain list, which needs only one JSON Patch operation. */
+export const buildRemoveBackendOperations: RouteAdapter['remove'] = (_rule, { at }) => [buildRemoveOperation(at)];
+
+/**
+ * Creates a route adapter's write functions for a plain list of backends that name their Service in one field.
+ * `formatListPath` returns the list's path for display.
+ */
+export const createBackendListWriters = (
+  serviceField: string,
+  formatListPath: (rule: RouteRule) => string,
+): Pick<RouteAdapter, 'insert' | 'remove' | 'rename' | 'listWrittenFields'> => {
+  const formatEntrySelector = (name: string | null): string =>
+    serviceField === 'name' ? `[${name}]` : `[${serviceField}=${name}]`;
+  return {
+    insert: (_rule, stable, { canary }, { canaryService }) => [
+      buildInsertAfterOperation(
+        stable,
+        cloneJsonWithChanges(stable.fields, { [serviceField]: canaryService, weight: canary }),
+      ),
+    ],
+    remove: buildRemoveBackendOperations,
+    rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/${serviceField}`, service)]),
+    listWrittenFields: (rule, { service, canaryService }, isScaled) => {
+      const list = formatListPath(rule);
+      return [
+        `${list}${formatEntrySelector(canaryService)}`,
+        isScaled ? `${list}[].weight` : `${list}${formatEntrySelector(service)}.weight`,
+      ];
+    },
+  };
+};

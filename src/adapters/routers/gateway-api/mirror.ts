@@ -1,0 +1,70 @@
+// Implements traffic mirroring for HTTPRoutes.
+import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
+import { getApiGroup } from '../../../base/kube/objects/objects.ts';
+import type { MirrorAdapter, MirroredRule } from '../base/mirror/router.ts';
+import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { getGatewayProfile } from './profiles.ts';
+import {
+  type HttpBackendRef,
+  type HttpRouteRule,
+  listActiveBackendRefs,
+  listGatewayRouteRules,
+  listParentStatuses,
+} from './resources.ts';
+
+const readRuleMirrorFilter = (
+  { filters = [] }: HttpRouteRule,
+  index: number,
+  stable: HttpBackendRef,
+  canaryService: string,
+): MirroredRule => {
+  const pointer = `/spec/rules/${index}/filters`;
+  const mirrorIndex = filters.findIndex(({ requestMirror }) => requestMirror?.backendRef?.name === canaryService);
+  if (mirrorIndex < 0)
+    return {
+      share: null,
+      identity: [],
+      setShare: (share) => {
+        const filter = cloneJsonWithChanges({
+          type: 'RequestMirror',
+          requestMirror: { backendRef: { name: canaryService, port: stable.port }, percent: share / 100 },
+        });
+        return [
+          filters.length === 0 ? buildAddOperation(pointer, [filter]) : buildAddOperation(`${pointer}/-`, filter),
+        ];
+      },
+      remove: [],
+    };
+  const filterPointer = `${pointer}/${mirrorIndex}`;
+  return {
+    share: Math.round((filters[mirrorIndex]?.requestMirror?.percent ?? 100) * 100),
+    identity: [buildTestOperation(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
+    setShare: (share) => [buildAddOperation(`${filterPointer}/requestMirror/percent`, share / 100)],
+    remove: [buildRemoveOperation(filters.length === 1 ? pointer : filterPointer)],
+  };
+};
+
+/**
+ * Mirrors traffic with the RequestMirror filter and its `percent` field, which is standard since Gateway API 1.3:
+ * https://gateway-api.sigs.k8s.io/reference/spec/#httprequestmirrorfilter
+ */
+export const gatewayMirrorAdapter: MirrorAdapter = {
+  describeObstacle: (object) => {
+    if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io')
+      return `${object.kind} does not support percentage-based mirroring`;
+    const unsupportedProfile = listParentStatuses(object)
+      .map(({ controllerName }) => getGatewayProfile(controllerName))
+      .find(({ mirrors }) => mirrors !== true);
+    return unsupportedProfile === undefined
+      ? null
+      : `${unsupportedProfile.title} is not known to support percentage-based mirroring`;
+  },
+  listRules: (object, service, canaryService) => {
+    const mirroredRules: MirroredRule[] = [];
+    for (const [index, rule] of listGatewayRouteRules(object).entries()) {
+      const [stable] = listActiveBackendRefs(rule, service);
+      if (stable !== undefined) mirroredRules.push(readRuleMirrorFilter(rule, index, stable, canaryService));
+    }
+    return mirroredRules;
+  },
+};

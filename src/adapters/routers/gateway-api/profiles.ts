@@ -1,0 +1,336 @@
+import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { DataPlane } from '../../../base/ports/data-plane.ts';
+import { asString } from '../../../base/util/shape.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import type { RelativeLimits } from '../base/weighted/adapter.ts';
+import {
+  CILIUM_DATA_PLANE,
+  CONTOUR_DATA_PLANE,
+  ENVOY_GATEWAY_DATA_PLANE,
+  ISTIO_DATA_PLANE,
+  KGATEWAY_DATA_PLANE,
+} from '../data-planes/envoy.ts';
+import {
+  AGENTGATEWAY_DATA_PLANE,
+  ALB_DATA_PLANE,
+  createDataPlaneWithUnknownMetrics,
+  HAPROXY_GATEWAY_DATA_PLANE,
+  KONG_DATA_PLANE,
+  LINKERD_DATA_PLANE,
+  NGINX_FABRIC_DATA_PLANE,
+  TRAEFIK_GATEWAY_DATA_PLANE,
+} from '../data-planes/others.ts';
+import { listParentStatuses } from './resources.ts';
+
+/** Describes how one Gateway API implementation behaves in areas that the specification leaves open. */
+export interface GatewayProfile {
+  readonly name: string;
+  readonly title: string;
+  /** The implementation's values of `status.parents[].controllerName`, either complete or up to the slash. */
+  readonly controllers: readonly string[];
+  /** The time that a route change takes to reach the last proxy. */
+  readonly settleMs: Ms;
+  /**
+   * What the route's `Accepted` condition proves in this implementation. V1 means that the current generation is on its
+   * way to the proxies. V0 means that the condition shows nothing about the proxies, so the rollout waits for
+   * `settleMs`.
+   */
+  readonly accepted: 'V0' | 'V1';
+  /** A description of when the implementation reports `Accepted`, for the table in the docs. */
+  readonly acceptance: string;
+  /**
+   * The types of the status conditions which confirm that the proxies have the route. The rollout waits for those that
+   * are present. If one is missing, the weight counts only as stored by the API server (level V0).
+   */
+  readonly applied: readonly string[];
+  readonly limits: RelativeLimits;
+  /**
+   * A description of how sticky sessions are configured in this implementation. Sessions on the canary outlive weight
+   * 0: https://gateway-api.sigs.k8s.io/geps/gep-1619/
+   */
+  readonly stickiness: string;
+  /**
+   * Set if `sessionPersistence` pins a client to a pod but not to a version, because the weights choose the backend
+   * first.
+   */
+  readonly holdsPodOnly?: true;
+  /**
+   * Set if a rule's backends share one Envoy cluster, unless one has a filter. `sessionPersistence` then pins the
+   * version, until weight 0 removes its pods from the cluster. With a filter, the weights choose the cluster first.
+   * Source: Envoy Gateway 1.9.1, internal/gatewayapi/route.go, and NeedsClusterPerSetting in internal/ir/xds.go.
+   */
+  readonly sharesClusterPerRule?: true;
+  /** Set if the controller skips a backend with weight 0 (Envoy Gateway 1.9.1, processHTTPRouteRules). See `priming.ts`. */
+  readonly needsPriming?: true;
+  /**
+   * Set if the implementation's conformance reports include `RequestMirror` with `percent`
+   * (github.com/kubernetes-sigs/gateway-api, conformance/reports v1.5).
+   */
+  readonly mirrors?: true;
+  readonly dataPlane: DataPlane;
+  readonly metrics: string;
+}
+
+/**
+ * The Gateway API allows relative weights from 0 to 1,000,000, and at most 16 backends in a rule:
+ * https://gateway-api.sigs.k8s.io/reference/spec/#backendref
+ */
+export const GATEWAY_API_LIMITS: RelativeLimits = { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: 16 };
+
+const PROFILE_DEFAULTS = {
+  settleMs: 5000,
+  accepted: 'V1',
+  acceptance: 'for this generation',
+  applied: [],
+  limits: GATEWAY_API_LIMITS,
+  stickiness: '`sessionPersistence`, if supported',
+  metrics: 'use application metrics',
+} as const satisfies Partial<GatewayProfile>;
+
+/** The fallback profile for unknown Gateway API implementations. */
+export const GENERIC_GATEWAY_PROFILE: GatewayProfile = {
+  ...PROFILE_DEFAULTS,
+  name: 'generic',
+  dataPlane: createDataPlaneWithUnknownMetrics('Any other', 'unknown'),
+  title: 'Any other',
+  controllers: [],
+};
+
+/**
+ * The known Gateway API implementations (https://gateway-api.sigs.k8s.io/implementations/). The `settleMs` of Traefik,
+ * Istio and Contour was measured on a local cluster (under 0.8s). That of cloud providers reflects their load
+ * balancers.
+ *
+ * The rollout never writes a rule whose weights are all 0. According to their source code, Istio and NGINX Gateway
+ * Fabric would then return 500, Traefik would return 503, and Contour would drop the rule.
+ */
+export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'envoy-gateway',
+    dataPlane: ENVOY_GATEWAY_DATA_PLANE,
+    mirrors: true,
+    title: 'Envoy Gateway',
+    controllers: ['gateway.envoyproxy.io'],
+    settleMs: 1000,
+    stickiness: '`sessionPersistence`, or a BackendTrafficPolicy',
+    sharesClusterPerRule: true,
+    needsPriming: true,
+    metrics: 'needs `mergeBackends` or a backend filter',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'istio',
+    dataPlane: ISTIO_DATA_PLANE,
+    mirrors: true,
+    title: 'Istio: gateways, sidecars and waypoints',
+    // OpenShift's built-in Gateway API implementation is Istio:
+    // https://docs.openshift.com/container-platform/4.19/networking/
+    controllers: ['istio.io', 'openshift.io'],
+    settleMs: 1000,
+    stickiness: 'DestinationRule hashing only',
+    metrics: 'by destination Service, from the waypoint in ambient mode',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'linkerd',
+    dataPlane: LINKERD_DATA_PLANE,
+    title: 'Linkerd',
+    controllers: ['linkerd.io'],
+    // Linkerd takes 1 to 2s to push a route, and nothing reports when the last caller has it.
+    settleMs: 10_000,
+    // Linkerd does not set `observedGeneration`:
+    // https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs
+    accepted: 'V0',
+    acceptance: 'for any generation (no `observedGeneration`)',
+    metrics: "by backend, from the callers' proxies",
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'cilium',
+    dataPlane: CILIUM_DATA_PLANE,
+    mirrors: true,
+    title: 'Cilium',
+    controllers: ['io.cilium'],
+    settleMs: 15_000,
+    accepted: 'V0',
+    acceptance: "by the operator, before each node's Envoy is updated",
+    metrics: 'metrics: `envoy_cluster_upstream_rq`, Hubble',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'gke',
+    dataPlane: createDataPlaneWithUnknownMetrics('GKE Gateway', 'unknown'),
+    title: 'GKE Gateway',
+    controllers: ['networking.gke.io'],
+    settleMs: 120_000,
+    accepted: 'V0',
+    acceptance: 'about a minute before the load balancer adds the backends',
+    applied: ['Reconciled'],
+    // Google Cloud load balancers accept backend weights from 0 to 1000:
+    // https://cloud.google.com/load-balancing/docs/url-map-concepts
+    limits: { ...GATEWAY_API_LIMITS, relative: { largest: 1000, parts: 1000, coarser: 100 } },
+    stickiness: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
+    metrics: 'metrics: Cloud Monitoring by backend service',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'aws',
+    dataPlane: ALB_DATA_PLANE,
+    title: 'AWS Load Balancer Controller',
+    controllers: ['gateway.k8s.aws'],
+    settleMs: 60_000,
+    accepted: 'V0',
+    acceptance: 'before it calls AWS',
+    // An ALB accepts weights from 0 to 999, and has a quota of 5 target groups for each action:
+    // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html
+    limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 5 },
+    stickiness: 'target group stickiness (up to 7 days)',
+    metrics: 'metrics: CloudWatch by target group',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'aws-vpc-lattice',
+    dataPlane: createDataPlaneWithUnknownMetrics('VPC Lattice', 'unknown'),
+    title: 'AWS Gateway API Controller (VPC Lattice)',
+    controllers: ['application-networking.k8s.aws'],
+    settleMs: 60_000,
+    accepted: 'V0',
+    acceptance: 'before VPC Lattice has propagated it',
+    // VPC Lattice accepts weights from 0 to 999
+    // (https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html) and 10 target groups
+    // (API_ForwardAction).
+    limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 10 },
+    metrics: 'metrics: CloudWatch by target group',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'traefik',
+    dataPlane: TRAEFIK_GATEWAY_DATA_PLANE,
+    title: 'Traefik',
+    controllers: ['traefik.io'],
+    settleMs: 2000,
+    metrics: 'by backend',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'kong',
+    dataPlane: KONG_DATA_PLANE,
+    title: 'Kong',
+    controllers: ['konghq.com'],
+    applied: ['Programmed'],
+    stickiness: 'a KongUpstreamPolicy',
+    metrics: 'its metrics count both backends as one service',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'nginx-gateway-fabric',
+    dataPlane: NGINX_FABRIC_DATA_PLANE,
+    mirrors: true,
+    title: 'NGINX Gateway Fabric',
+    controllers: ['gateway.nginx.org'],
+    acceptance: 'for this generation; weights are rounded down to 0.01%',
+    metrics: 'per-upstream metrics need NGINX Plus',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'azure',
+    dataPlane: createDataPlaneWithUnknownMetrics('Azure Application Gateway', 'unknown'),
+    title: 'Azure Application Gateway for Containers',
+    controllers: ['alb.networking.azure.io'],
+    settleMs: 60_000,
+    applied: ['Programmed'],
+    acceptance: 'for this generation, and `Programmed`',
+    stickiness: 'a RoutePolicy (up to a day)',
+    metrics: 'metrics: Azure Monitor',
+  },
+  {
+    // HAProxy Unified Gateway batches changes for 5s, and reports the status before HAProxy has them. It applies
+    // weights to each request, and a session cookie belongs to one backend.
+    // Sources in github.com/haproxytech/haproxy-unified-gateway: k8s/gate/config (defaultSyncPeriod),
+    // k8s/gate/handler/batch.go at 116aac6, fs/usr/local/hug/route.lua at 2c0904b, k8s/gate/haproxy/backends.go at
+    // 0e45de5.
+    ...PROFILE_DEFAULTS,
+    name: 'haproxy-unified-gateway',
+    dataPlane: HAPROXY_GATEWAY_DATA_PLANE,
+    title: 'HAProxy Unified Gateway',
+    controllers: ['gate.haproxy.org'],
+    settleMs: 10_000,
+    accepted: 'V0',
+    acceptance: 'before HAProxy is updated (changes are batched for 5s)',
+    stickiness: '`sessionPersistence` (pins a pod, not a version)',
+    holdsPodOnly: true,
+    metrics: 'metrics: `haproxy_backend_http_responses_total`',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'contour',
+    dataPlane: CONTOUR_DATA_PLANE,
+    title: 'Contour',
+    controllers: ['projectcontour.io'],
+    settleMs: 1000,
+    metrics: 'by Service and port',
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'agentgateway',
+    dataPlane: AGENTGATEWAY_DATA_PLANE,
+    mirrors: true,
+    title: 'agentgateway',
+    // In kgateway 2.1, agentgateway's controller name is under kgateway's domain.
+    controllers: ['agentgateway.dev', 'kgateway.dev/agentgateway'],
+    settleMs: 1000,
+  },
+  {
+    ...PROFILE_DEFAULTS,
+    name: 'kgateway',
+    dataPlane: KGATEWAY_DATA_PLANE,
+    mirrors: true,
+    title: 'kgateway',
+    controllers: ['kgateway.dev'],
+    settleMs: 1000,
+    metrics: 'metrics: `envoy_cluster_upstream_rq`',
+  },
+];
+
+/**
+ * Returns the profile of the Gateway API implementation with this `controllerName`, or the generic profile. The full
+ * name is tried before its domain, because two implementations may share a domain, as kgateway and agentgateway do.
+ */
+export const getGatewayProfile = (controllerName: unknown): GatewayProfile => {
+  const name = asString(controllerName) ?? '';
+  const findProfileByController = (text: string) =>
+    GATEWAY_PROFILES.find(({ controllers }) => controllers.includes(text));
+  return findProfileByController(name) ?? findProfileByController(name.split('/')[0] ?? '') ?? GENERIC_GATEWAY_PROFILE;
+};
+
+/**
+ * Lists the profiles of all implementations that report a status for the route. Returns the generic profile if none
+ * does.
+ */
+export const listRouteGatewayProfiles = (object: KubeObject): readonly GatewayProfile[] => {
+  const profiles = listParentStatuses(object).map(({ controllerName }) => getGatewayProfile(controllerName));
+  return profiles.length === 0 ? [GENERIC_GATEWAY_PROFILE] : [...new Set(profiles)];
+};
+
+/**
+ * Returns the longest time that a route change takes to reach the proxies, among the implementations that serve these
+ * routes.
+ */
+export const computeGatewaySettleMs = (objects: readonly KubeObject[]): Ms =>
+  objects.length === 0
+    ? GENERIC_GATEWAY_PROFILE.settleMs
+    : Math.max(...objects.flatMap(listRouteGatewayProfiles).map(({ settleMs }) => settleMs));
+
+/** Returns the strictest weight limits among the implementations that serve the route. */
+export const computeGatewayWeightLimits = (object: KubeObject): RelativeLimits => {
+  const profileLimits = listRouteGatewayProfiles(object).map(({ limits }) => limits);
+  return {
+    relative: {
+      ...GATEWAY_API_LIMITS.relative,
+      largest: Math.min(...profileLimits.map(({ relative }) => relative.largest)),
+      ...(profileLimits.some(({ relative }) => relative.coarser !== undefined) ? { coarser: 100 } : {}),
+    },
+    maxBackends: Math.min(...profileLimits.map(({ maxBackends }) => maxBackends ?? Number.POSITIVE_INFINITY)),
+  };
+};

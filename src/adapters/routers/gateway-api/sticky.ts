@@ -1,0 +1,172 @@
+// Implements `sticky: true` for HTTPRoutes without using the experimental `sessionPersistence` field. That field pins
+// only pods in some controllers, and keeps sessions on the canary at weight 0
+// (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
+import type { Finding } from '../../../base/findings/finding.ts';
+import { getApiGroup } from '../../../base/kube/objects/objects.ts';
+import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { asArray, asRecord } from '../../../base/util/shape.ts';
+import { createRouteFinding } from '../base/findings.ts';
+import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
+import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
+import { type CookieRuleFormat, createCookieRulesAdapter, type SourceRule } from '../base/sticky/cookie-rules.ts';
+import type { RouteAdapter } from '../base/weighted/adapter.ts';
+import { GATEWAY_PROFILES, type GatewayProfile, getGatewayProfile } from './profiles.ts';
+import {
+  addHeaderToMatches,
+  type HttpRouteFilter,
+  type HttpRouteRule,
+  listGatewayRouteRules,
+  listParentStatuses,
+} from './resources.ts';
+
+/**
+ * The controllers that support both `ResponseHeaderModifier` on a backendRef and `RegularExpression` header matches:
+ * - Traefik from 3.7.0: pkg/provider/kubernetes/gateway/httproute.go, loadService
+ * - Istio 1.31: pilot/pkg/config/kube/gateway/conversion.go
+ * - Contour 1.33.8: internal/dag/gatewayapi_processor.go
+ * - Envoy Gateway: its xDS translator adds `AddResponseHeaders` of each destination to the weighted cluster
+ */
+const STICKY_CAPABLE_CONTROLLERS = ['traefik', 'istio', 'contour', 'envoy-gateway'];
+
+/** The maximum numbers of rules and matches in one HTTPRoute (HTTPRouteSpec.rules in Gateway API 1.5). */
+const HTTP_ROUTE_LIMITS = { rules: 16, matches: 128 } as const;
+const RESPONSE_HEADER_MODIFIER = 'ResponseHeaderModifier';
+
+const listControllerProfiles = ({ object }: StickyRoute): readonly GatewayProfile[] =>
+  listParentStatuses(object).map(({ controllerName }) => getGatewayProfile(controllerName));
+
+const withSetCookieFilter: CookieRuleFormat['withCookie'] = (headers, value) => {
+  const filters: readonly HttpRouteFilter[] = asArray(headers).map(asRecord);
+  const filterIndex = filters.findIndex(({ type }) => type === RESPONSE_HEADER_MODIFIER);
+  const { add = [], ...otherChanges } = filters[filterIndex]?.responseHeaderModifier ?? {};
+  const addedHeaders = add.filter(({ name }) => name !== 'Set-Cookie');
+  if (value !== null) addedHeaders.push({ name: 'Set-Cookie', value });
+  const modifier = addedHeaders.length === 0 ? otherChanges : { ...otherChanges, add: addedHeaders };
+  const modifierFilters =
+    Object.keys(modifier).length === 0 ? [] : [{ type: RESPONSE_HEADER_MODIFIER, responseHeaderModifier: modifier }];
+  const updatedFilters =
+    filterIndex < 0 ? [...filters, ...modifierFilters] : filters.toSpliced(filterIndex, 1, ...modifierFilters);
+  return updatedFilters.length === 0 ? undefined : updatedFilters;
+};
+
+/**
+ * Copies a rule with an extra `Cookie` header match, which makes the copy outrank the user's rule. The copy has no
+ * name, because rule names must be unique.
+ */
+const buildCookieMatchRule: CookieRuleFormat['copy'] = (_route, { name: _name, ...rule }, pattern, backend) => ({
+  ...rule,
+  matches: addHeaderToMatches(rule, { type: 'RegularExpression', name: 'Cookie', value: pattern }),
+  backendRefs: [{ ...backend, weight: 1 }],
+});
+
+const checkControllerSupportsSticky = (route: StickyRoute): readonly Finding[] => {
+  if (listControllerProfiles(route).every(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name))) return [];
+  const supportedTitles = GATEWAY_PROFILES.filter(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name)).map(
+    ({ title }) => title.split(':')[0],
+  );
+  return [
+    createRouteFinding(
+      'sticky-untested-controller',
+      route,
+      `: its controller is not known to support \`sticky\`. Known controllers: ${supportedTitles.join(', ')}`,
+      `Allow this if it supports ${RESPONSE_HEADER_MODIFIER} filters on backendRefs and RegularExpression header matches.`,
+      { allow: 'sticky-untested-controller' },
+    ),
+  ];
+};
+
+/** The cookie's filters give each backend a new Envoy cluster: https://github.com/envoyproxy/gateway/issues/9029 */
+const checkClusterReplacement = (route: StickyRoute): readonly Finding[] => {
+  if (!listControllerProfiles(route).some(({ sharesClusterPerRule }) => sharesClusterPerRule === true)) return [];
+  return [
+    createRouteFinding(
+      'sticky-replaces-clusters',
+      route,
+      ": Envoy Gateway replaces a rule's clusters when `sticky` starts and ends, and can fail requests for that moment",
+      'Without `mergeBackends`, `sessionPersistence` on the rule avoids that. Use it instead of `sticky`.',
+    ),
+  ];
+};
+
+const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRule): readonly Finding[] => {
+  const { name, sessionPersistence }: HttpRouteRule = fields;
+  if (sessionPersistence !== undefined)
+    return [buildStickyUnsupportedFinding(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.')];
+  if (name === undefined) return [];
+  return [
+    createRouteFinding(
+      'sticky-named-rule',
+      route,
+      `: ${rule.text} has a name. Clients with a cookie use unnamed copies of it, so a policy that targets its \`sectionName\` would not apply to them`,
+      'Allow this if no policy targets the rule by name.',
+      { allow: 'sticky-named-rule' },
+    ),
+  ];
+};
+
+const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRule[]): readonly Finding[] => {
+  const allRules = listGatewayRouteRules(route.object);
+  const stableMatches = listRuleMatches(sources.map(({ fields }) => fields));
+  const ruleCount = allRules.length + 2 * sources.length;
+  const matchCount = listRuleMatches(allRules).length + 2 * stableMatches.length;
+  if (ruleCount > HTTP_ROUTE_LIMITS.rules || matchCount > HTTP_ROUTE_LIMITS.matches) {
+    const reason = `it would need ${ruleCount} rules with ${matchCount} matches, and the limits are ${HTTP_ROUTE_LIMITS.rules} and ${HTTP_ROUTE_LIMITS.matches}`;
+    return [
+      buildStickyUnsupportedFinding(
+        route,
+        reason,
+        'Split it into several HTTPRoutes. Each rule for the Service is copied twice.',
+      ),
+    ];
+  }
+  const otherMatches = listRuleMatches(
+    allRules.filter((_, index) => !sources.some(({ rule }) => rule.index === index)),
+  );
+  const overridesOtherRule = otherMatches.some((match) =>
+    stableMatches.some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
+  );
+  if (!overridesOtherRule) return [];
+  const reason = 'a cookie match would outrank a rule for another backend that has the same path';
+  return [buildStickyUnsupportedFinding(route, reason, 'Give that rule its own path, or remove `sticky`.')];
+};
+
+const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources) => {
+  const { object, target } = route;
+  if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io')
+    return [
+      buildStickyUnsupportedFinding(route, 'only an HTTPRoute of gateway.networking.k8s.io does', 'Remove `sticky`.'),
+    ];
+  const findings: Finding[] = [];
+  // `sticky` cannot be combined with `preview`. The session cookie's rule and the preview's rule each have one more
+  // header match than the user's rule. The Gateway API gives such a tie to the older route, so testers with stable's
+  // cookie would not reach the preview.
+  if (target.preview !== undefined && !routesUsersByHeaderOrCookie(target)) {
+    const reason = "testers who have stable's cookie would not reach the preview";
+    findings.push(buildStickyUnsupportedFinding(route, reason, 'Remove `preview` or `sticky`.'));
+  }
+  findings.push(
+    ...checkControllerSupportsSticky(route),
+    ...checkClusterReplacement(route),
+    ...checkCookieRuleConflicts(route, sources),
+  );
+  for (const source of sources) findings.push(...checkRuleSupportsSticky(route, source));
+  return findings;
+};
+
+export const createHttpRouteStickyAdapter = (rules: RouteAdapter['parseRules']): StickyAdapter =>
+  createCookieRulesAdapter({
+    rules,
+    copy: buildCookieMatchRule,
+    withCookie: withSetCookieFilter,
+    check: checkStickyHttpRoute,
+    kinds: 'HTTPRoute',
+    list: 'rules',
+    matches: 'matches',
+    headers: 'filters',
+    position: 'end',
+    // Traefik keeps only one list of filters for each Service and port, taken from the last backendRef (3.7.1,
+    // loadService). The rules that match the session cookie come last, so they must also have the filter that sets it.
+    repeatsCookie: (route) => listControllerProfiles(route).some(({ name }) => name === 'traefik'),
+    formatFieldPath: () => 'spec.rules',
+    backendField: ({ text }, { name }) => `${text}.backendRefs[${name}]`,
+  });

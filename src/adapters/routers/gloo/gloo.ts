@@ -1,0 +1,205 @@
+import { buildAddOperation, buildRemoveOperation } from '../../../base/kube/objects/json-patch.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../../base/ports/traffic-router.ts';
+import { asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
+import { type Json, problem } from '../../../base/util/units.ts';
+import { createRouteKind } from '../base/kinds.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
+import type { Backend, RouteAdapter, ServiceNames } from '../base/weighted/adapter.ts';
+import {
+  type BackendDescription,
+  type BackendListFormat,
+  buildBackendIdentityTests,
+  buildInsertAfterOperation,
+  buildRemoveBackendOperations,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  parseBackendList,
+  parseRouteRules,
+} from '../base/weighted/entries.ts';
+import { createWeightedRouter } from '../base/weighted/router.ts';
+import { GLOO_DATA_PLANE } from '../data-planes/envoy.ts';
+import { checkGlooRoute, verifyGlooRouteStatus } from './check.ts';
+import { glooPreviewAdapter, isGlooPreviewRoute } from './preview.ts';
+import {
+  DESTINATION_FIELD_POINTER,
+  findUpstreamPort,
+  type GlooDestination,
+  type GlooRouteAction,
+  type GlooWeightedDestination,
+  getBackendDestination,
+  listGlooRoutes,
+  locateGlooRouteList,
+  resolveDestinationService,
+} from './routes.ts';
+
+/**
+ * A Gloo destination without a weight gets no traffic (projects/gloo/pkg/translator/route_config.go,
+ * setWeightedClusters).
+ */
+const DESTINATION_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 0 };
+
+/**
+ * Works out a Gloo destination's name and keys, and whether it is stable, the canary or another Service.
+ * `pointerPrefix` is the JSON Pointer to the destination within its list entry.
+ */
+const describeGlooDestination = (
+  destination: GlooDestination,
+  pointerPrefix: string,
+  serviceNames: ServiceNames,
+): BackendDescription => {
+  const destinationService = resolveDestinationService(destination, serviceNames);
+  const { kube, upstream, ...rest } = destination;
+  return {
+    role: classifyBackendService(
+      destinationService === null ? null : { name: destinationService.service, namespace: serviceNames.namespace },
+      serviceNames,
+    ),
+    name: destinationService?.service ?? upstream?.name ?? kube?.ref?.name ?? '?',
+    pair: toCanonicalJson([
+      kube === undefined ? ['upstream', upstream?.namespace ?? null] : ['kube', kube.port ?? null],
+      findUpstreamPort(destination) ?? null,
+      rest,
+    ]),
+    key: toCanonicalJson(destination),
+    identity: (destinationService?.identity ?? []).map((pointer) => `${pointerPrefix}${pointer}`),
+  };
+};
+
+/** Parses a route's `single` destination, which gets all traffic and has no weight field. */
+const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceNames: ServiceNames): Backend => {
+  const { role, name, pair, key, identity: members } = describeGlooDestination(single, '', serviceNames);
+  const identity = buildBackendIdentityTests(single, pointer, members);
+  const fields = { destination: single };
+  return { role, name, pair, key, at: pointer, weightAt: `${pointer}/weight`, weight: 1, written: 1, identity, fields };
+};
+
+/**
+ * Parses the backends of a Gloo `routeAction`. Returns an empty list if it has neither `single` nor `multi`, and null
+ * if its destinations are malformed.
+ */
+const parseRouteActionBackends = (
+  { single, multi }: GlooRouteAction,
+  pointer: string,
+  serviceNames: ServiceNames,
+): readonly Backend[] | null => {
+  if (isRecord(single)) return [parseSingleDestination(single, `${pointer}/single`, serviceNames)];
+  if (multi === undefined) return [];
+  const describeEntry = ({ destination }: GlooWeightedDestination): BackendDescription =>
+    describeGlooDestination(asRecord(destination), DESTINATION_FIELD_POINTER, serviceNames);
+  return parseBackendList(multi.destinations, `${pointer}/multi/destinations`, describeEntry, DESTINATION_LIST_FORMAT);
+};
+
+const parseGlooRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
+  const list = locateGlooRouteList(object);
+  if (!Array.isArray(list.value)) return problem(`${list.text} is not a list`);
+  return parseRouteRules(listGlooRoutes(object), (route, index) => {
+    if (isGlooPreviewRoute(route)) return null;
+    const text = `${list.text}[${index}]`;
+    const action = route.routeAction ?? {};
+    const backends = parseRouteActionBackends(action, `${list.at}/${index}/routeAction`, serviceNames);
+    if (backends === null)
+      return `${text}.routeAction.multi.destinations is not a list of destinations with integer weights`;
+    const form = isRecord(action.single) ? 'single' : null;
+    return { index, text, signature: toCanonicalJson([route.name, route.matchers]), backends, form };
+  });
+};
+
+const buildWeightedDestination = (destination: Json, weight: number): Json => ({ destination, weight });
+
+/** Adds the canary destination to `multi`. A route with a `single` destination is converted to `multi`. */
+const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, serviceNames) => {
+  const destination = getBackendDestination(stable);
+  const canaryDestination =
+    resolveDestinationService(destination, serviceNames)?.withService(serviceNames.canaryService ?? '') ?? {};
+  if (rule.form === null)
+    return [
+      buildInsertAfterOperation(
+        stable,
+        cloneJsonWithChanges(stable.fields, { destination: canaryDestination, weight: weights.canary }),
+      ),
+    ];
+  const actionPointer = stable.at.slice(0, stable.at.lastIndexOf('/'));
+  const destinations = [
+    buildWeightedDestination(cloneJsonWithChanges({ ...destination }), weights.stable),
+    buildWeightedDestination(canaryDestination, weights.canary),
+  ];
+  return [buildRemoveOperation(stable.at), buildAddOperation(`${actionPointer}/multi`, { destinations })];
+};
+
+/**
+ * Converts a Gloo route's `multi` action back to the original `single`. If another destination or `options` were added
+ * during the rollout, the action stays `multi`, and stable gets the canary's weight.
+ */
+const restoreSingleDestination: NonNullable<RouteAdapter['restoreForm']> = ({ backends }) => {
+  const canaries = backends.filter(({ role }) => role === 'canary');
+  const [stable, ...others] = backends.filter(({ role }) => role !== 'canary');
+  const stableEntry: GlooWeightedDestination = stable?.fields ?? {};
+  if (stable?.role === 'stable' && others.length === 0 && stableEntry.options === undefined) {
+    const actionPointer = stable.at.slice(0, stable.at.indexOf('/multi/'));
+    return [
+      buildRemoveOperation(`${actionPointer}/multi`),
+      buildAddOperation(`${actionPointer}/single`, cloneJsonWithChanges({ ...stableEntry.destination })),
+    ];
+  }
+  const [first] = backends.filter(({ role }) => role === 'stable');
+  if (first === undefined) return null;
+  const combinedWeight = canaries.reduce((sum, { weight }) => sum + weight, first.weight);
+  const removeOperations = canaries.toReversed().map(({ at }) => buildRemoveOperation(at));
+  if (combinedWeight === first.weight) return removeOperations;
+  return [buildAddOperation(first.weightAt, combinedWeight), ...removeOperations];
+};
+
+const pointDestinationAtStable: RouteAdapter['rename'] = (backend, serviceNames) => {
+  const destinationService = resolveDestinationService(getBackendDestination(backend), serviceNames);
+  if (destinationService === null || serviceNames.service === null) return [];
+  const stableDestination = destinationService.withService(serviceNames.service);
+  return [buildAddOperation(`${backend.at}${DESTINATION_FIELD_POINTER}`, stableDestination)];
+};
+
+/**
+ * Gloo's WeightedDestination.weight is a uint32. A route whose weights are all 0 breaks the listener:
+ * https://docs.solo.io/gloo-edge/latest/reference/api/
+ */
+const createGlooRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
+  kind,
+  // Envoy rejects a route whose weights add up to more than 4294967295. With each weight capped at 100,000,000, even
+  // dozens of backends stay below that.
+  limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
+  zeroWeightEntry: true,
+  parseRules: parseGlooRouteRules,
+  insert: insertCanaryDestination,
+  insertSetsStableWeight: ({ form }) => form !== null,
+  remove: buildRemoveBackendOperations,
+  restoreForm: restoreSingleDestination,
+  rename: pointDestinationAtStable,
+  check: checkGlooRoute,
+  readStatus: verifyGlooRouteStatus,
+  listWrittenFields: ({ text, form }, { service, canaryService }, isScaled) => {
+    if (form !== null) return [`${text}.routeAction.single`, `${text}.routeAction.multi`];
+    const list = `${text}.routeAction.multi.destinations`;
+    return [`${list}[${canaryService}]`, isScaled ? `${list}[].weight` : `${list}[${service}].weight`];
+  },
+});
+
+const API_VERSION = 'gateway.solo.io/v1';
+const GLOO_ROUTE_KINDS: readonly SupportedRouteKind[] = [
+  createRouteKind(API_VERSION, 'RouteTable', 'routetables'),
+  createRouteKind(API_VERSION, 'VirtualService', 'virtualservices', ['gloovirtualservice', 'gloovirtualservices']),
+];
+
+const glooWeightedRouter = createWeightedRouter({
+  name: 'gloo',
+  title: 'Gloo Edge: RouteTable and VirtualService of gateway.solo.io',
+  dataPlanes: [GLOO_DATA_PLANE],
+  adapters: GLOO_ROUTE_KINDS.map(createGlooRouteAdapter),
+  // Gloo's status has no generation, so `Accepted` may refer to the previous version of the route.
+  rung: 'V0',
+  settleMs: 10_000,
+  writes: [
+    '`routeAction.multi.destinations[].weight`',
+    'an entry of `routeAction.multi.destinations` for the canary; `multi` in place of `single`, and back',
+  ],
+});
+
+/** The router for Gloo Edge, which sets destination weights in RouteTables and VirtualServices. */
+export const glooRouter: TrafficRouter = withPreviewRules(glooWeightedRouter, glooPreviewAdapter);

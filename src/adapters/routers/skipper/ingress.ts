@@ -1,0 +1,381 @@
+import type { Finding } from '../../../base/findings/finding.ts';
+import type { IngressPath } from '../../../base/kube/objects/built-in.ts';
+import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildRemoveOperation,
+  buildTestOperation,
+  escapePointerSegment,
+  type PatchOperation,
+} from '../../../base/kube/objects/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { asCount, asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
+import { ok, problem, type Result } from '../../../base/util/units.ts';
+import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { createIngressKind, getIngressSpec, hasIngressClass, listIngressPaths } from '../base/ingress.ts';
+import type {
+  Backend,
+  BackendRole,
+  RouteAdapter,
+  RouteRule,
+  ServiceNames,
+  WeightedRoute,
+} from '../base/weighted/adapter.ts';
+import {
+  buildOriginalWeightOperations,
+  buildRestoreAnnotationOperations,
+  DECODED_POINTER_PREFIX,
+  encodeAnnotationOperations,
+  parseAnnotationObject,
+} from '../base/weighted/annotation.ts';
+import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';
+import { checkAnnotationRoutePriorities, SKIPPER_PREDICATE_ANNOTATION } from './route-priority.ts';
+
+/** One path of an Ingress rule, with all backends that are listed for it. */
+interface PathGroup {
+  /** The path's location for messages, such as `spec.rules[0].http.paths[/]`. */
+  readonly text: string;
+  readonly signature: string;
+  readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: IngressPath }[];
+  /** A Service that is listed more than once for this path, or null. Only one of its entries would get the weight. */
+  readonly duplicateService: string | null;
+}
+
+const MAX_QUOTED_LENGTH = 100;
+
+/**
+ * Skipper treats identical paths within one Ingress rule as a traffic split, whatever their `pathType` is.
+ * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/ingressv1.go (computeBackendWeightsV1)
+ */
+export const groupIngressBackendsByPath = (object: KubeObject): readonly PathGroup[] => {
+  const groups = new Map<string, Omit<PathGroup, 'duplicateService'>>();
+  for (const { rule, host, service, at, fields } of listIngressPaths(object)) {
+    if (service === undefined) continue;
+    const { path = '' } = fields;
+    const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at, fields }];
+    const text = `spec.rules[${rule}].http.paths[${path.slice(0, MAX_QUOTED_LENGTH)}]`;
+    groups.set(`${rule} ${path}`, { text, signature: toCanonicalJson([host, path]), entries });
+  }
+  return [...groups.values()].map((group) => {
+    const names = group.entries.map(({ service }) => service);
+    return { ...group, duplicateService: names.find((name, index) => names.indexOf(name) !== index) ?? null };
+  });
+};
+
+/**
+ * Finds stable, the canary and every Service that shares a path with them, directly or transitively. Their weights are
+ * linked, because one weight for each Service applies to all paths.
+ */
+const findServicesSharingWeights = (
+  groups: readonly PathGroup[],
+  stable: string,
+  canary: string | null,
+): ReadonlySet<string> => {
+  const services = new Set([stable]);
+  if (canary !== null) services.add(canary);
+  for (let previousSize = 0; previousSize < services.size; ) {
+    previousSize = services.size;
+    for (const { entries } of groups)
+      if (entries.some(({ service }) => services.has(service)))
+        for (const { service } of entries) services.add(service);
+  }
+  return services;
+};
+
+const PATH_ENTRY_POINTER = /^\/spec\/rules\/(\d+)\/http\/paths\/(\d+)$/;
+
+/**
+ * Sorts JSON Patch operations on an Ingress's paths, highest index first, so that the indexes stay valid. At the same
+ * index, a removal comes before an insertion.
+ */
+const sortOperationsLastIndexFirst = (operations: readonly PatchOperation[]): readonly PatchOperation[] => {
+  const toOperationSortKey = ({ path, op }: PatchOperation): readonly [number, number, number] => {
+    const [, rule, entry] = PATH_ENTRY_POINTER.exec(path) ?? [];
+    return [Number(rule), Number(entry), op === 'remove' ? 1 : 0];
+  };
+  return [...operations].sort((operation, otherOperation) => {
+    const [a, b] = [toOperationSortKey(operation), toOperationSortKey(otherOperation)];
+    return b[0] - a[0] || b[1] - a[1] || b[2] - a[2];
+  });
+};
+
+const dedupeOperations = (operations: readonly PatchOperation[]): readonly PatchOperation[] => [
+  ...new Map(operations.map((operation) => [toCanonicalJson(operation), operation])).values(),
+];
+
+/**
+ * Merges the changes for all paths of a Skipper Ingress into one patch, because the paths share lists and one weights
+ * annotation. If an operation replaces the annotation's whole text, changes to single weights in it are dropped.
+ */
+const mergeSkipperIngressOperations = (
+  object: KubeObject,
+  key: string,
+  operations: readonly PatchOperation[],
+  shouldTestOldText: boolean,
+): readonly PatchOperation[] => {
+  const changesPathList = ({ path, op }: PatchOperation): boolean => op !== 'test' && PATH_ENTRY_POINTER.test(path);
+  const replacesAnnotation = ({ path, op }: PatchOperation): boolean =>
+    op !== 'test' && path === buildAnnotationPointer(key);
+  const changesWeight = ({ path }: PatchOperation): boolean => path.startsWith(`${DECODED_POINTER_PREFIX}/`);
+  const pathOperations = sortOperationsLastIndexFirst(dedupeOperations(operations.filter(changesPathList)));
+  const annotationOperations = dedupeOperations(operations.filter(replacesAnnotation));
+  const weightOperations = annotationOperations.length > 0 ? [] : operations.filter(changesWeight);
+  const otherOperations = dedupeOperations(
+    operations.filter(
+      (operation) => !changesPathList(operation) && !replacesAnnotation(operation) && !changesWeight(operation),
+    ),
+  );
+  return [
+    ...encodeAnnotationOperations(object, key, [...otherOperations, ...weightOperations], shouldTestOldText),
+    ...pathOperations,
+    ...annotationOperations,
+  ];
+};
+
+/**
+ * The annotation that holds Skipper's weight for each Service of an Ingress:
+ * https://opensource.zalando.com/skipper/kubernetes/ingress-usage/#blue-green-deployments
+ */
+export const BACKEND_WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
+const LOAD_BALANCER_ANNOTATION = 'zalando.org/skipper-loadbalancer';
+/** Limits the size of the weights annotation, because its text is saved in the rollout state once for each path. */
+const MAX_ANNOTATION_LENGTH = 4000;
+
+const buildServiceWeightPointer = (service: string): string =>
+  `${DECODED_POINTER_PREFIX}/${escapePointerSegment(service)}`;
+
+/**
+ * The weight of each Service in the `zalando.org/backend-weights` annotation. A weight applies to all paths of the
+ * Ingress.
+ */
+type ServiceWeights = ReadonlyMap<string, number>;
+
+const parseBackendWeightsAnnotation = (
+  object: KubeObject,
+  names: ReadonlySet<string>,
+): Result<ServiceWeights, string> => {
+  const text = object.metadata.annotations?.[BACKEND_WEIGHTS_ANNOTATION];
+  if (text === undefined) return ok(new Map());
+  if (text.length > MAX_ANNOTATION_LENGTH)
+    return problem(`annotation ${BACKEND_WEIGHTS_ANNOTATION} is longer than ${MAX_ANNOTATION_LENGTH} characters`);
+  const parsedWeights = parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION);
+  if (parsedWeights === null) return problem(`annotation ${BACKEND_WEIGHTS_ANNOTATION} is not a JSON object`);
+  const weights = new Map<string, number>();
+  for (const name of names) {
+    if (!Object.hasOwn(parsedWeights, name)) continue;
+    const weight = asCount(parsedWeights[name]);
+    if (weight === null)
+      return problem(`annotation ${BACKEND_WEIGHTS_ANNOTATION}: the weight of ${name} is not an integer`);
+    weights.set(name, weight);
+  }
+  return ok(weights);
+};
+
+/** Skipper treats an omitted weight as 0. If all weights of a path are 0, it splits traffic evenly. */
+const createEffectiveWeightLookup = (weights: ServiceWeights) => {
+  const isEvenSplit = [...weights.values()].every((weight) => weight === 0);
+  return (service: string): number => (isEvenSplit ? 1 : (weights.get(service) ?? 0));
+};
+
+const buildWeightedBackend = (service: string, role: BackendRole, weights: ServiceWeights) => ({
+  role,
+  name: service,
+  weightAt: buildServiceWeightPointer(service),
+  weight: createEffectiveWeightLookup(weights)(service),
+  written: weights.get(service) ?? null,
+  key: service,
+  pair: '',
+});
+
+/**
+ * Lists the stable and canary backends of a Skipper Ingress path. It also lists every other Service that shares a path
+ * with them, directly or transitively, because their weights are linked.
+ */
+const listIngressPathBackends = (
+  group: PathGroup,
+  sharingServices: ReadonlySet<string>,
+  weights: ServiceWeights,
+  serviceNames: ServiceNames,
+): readonly Backend[] => {
+  const rolloutBackends = group.entries
+    .filter(({ service }) => service === serviceNames.service || service === serviceNames.canaryService)
+    .map(({ service, at, fields }) => ({
+      ...buildWeightedBackend(service, service === serviceNames.service ? 'stable' : 'canary', weights),
+      at,
+      identity: [buildTestOperation(`${at}/backend/service/name`, service)],
+      fields,
+    }));
+  const otherServices = [...sharingServices].filter(
+    (service) => service !== serviceNames.service && service !== serviceNames.canaryService,
+  );
+  return [
+    ...rolloutBackends,
+    ...otherServices.map((service) => ({
+      ...buildWeightedBackend(service, 'foreign', weights),
+      at: buildServiceWeightPointer(service),
+      identity: [],
+      fields: {},
+    })),
+  ];
+};
+
+const parseSkipperIngressRules = (
+  object: KubeObject,
+  serviceNames: ServiceNames,
+): Result<readonly RouteRule[], string> => {
+  const inNamespace = (object.metadata.namespace ?? serviceNames.namespace) === serviceNames.namespace;
+  if (!inNamespace || serviceNames.service === null) return ok([]);
+  const groups = groupIngressBackendsByPath(object);
+  const sharingServices = findServicesSharingWeights(groups, serviceNames.service, serviceNames.canaryService);
+  const weights = parseBackendWeightsAnnotation(object, sharingServices);
+  if (!weights.ok) return weights;
+  const duplicateGroup = groups.find(
+    ({ duplicateService: service }) => service !== null && sharingServices.has(service),
+  );
+  if (duplicateGroup !== undefined)
+    return problem(`${duplicateGroup.text} lists Service ${duplicateGroup.duplicateService} more than once`);
+  const rolloutGroups = groups.filter(({ entries }) =>
+    entries.some(({ service }) => service === serviceNames.service || service === serviceNames.canaryService),
+  );
+  const text = object.metadata.annotations?.[BACKEND_WEIGHTS_ANNOTATION] ?? null;
+  return ok(
+    rolloutGroups.map((group, index) => ({
+      index,
+      text: group.text,
+      signature: group.signature,
+      backends: listIngressPathBackends(group, sharingServices, weights.value, serviceNames),
+      form: { text },
+    })),
+  );
+};
+
+const removeIngressPathAndWeight = ({ at, weightAt }: Backend): readonly PatchOperation[] => [
+  buildRemoveOperation(at),
+  buildRemoveOperation(weightAt),
+];
+
+/**
+ * Restores the weights annotation to its exact original text, or removes it if it was absent. Returns null if it was
+ * also edited outside the rollout.
+ */
+const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule, record, object) => {
+  const canaries = listBackendsByRole(rule, 'canary');
+  const weightOperations: PatchOperation[] = [];
+  for (const backend of rule.backends) {
+    if (backend.role === 'canary') {
+      weightOperations.push(buildRemoveOperation(backend.weightAt));
+      continue;
+    }
+    const originalWeight =
+      backend.role === 'stable' ? record.stable[0] : record.foreign.find(({ key }) => key === backend.key);
+    if (originalWeight !== undefined) weightOperations.push(...buildOriginalWeightOperations(backend, originalWeight));
+  }
+  const originalText = asString(asRecord(record.form)['text']);
+  const restoreOperations = buildRestoreAnnotationOperations(
+    object,
+    { key: BACKEND_WEIGHTS_ANNOTATION, root: DECODED_POINTER_PREFIX, before: originalText },
+    weightOperations,
+  );
+  if (restoreOperations === null) return null;
+  return [...canaries.map(({ at }) => buildRemoveOperation(at)), ...restoreOperations];
+};
+
+const isStableDefaultBackend = (object: KubeObject, { service }: ServiceNames): boolean =>
+  getIngressSpec(object).defaultBackend?.service?.name === service;
+
+const checkDefaultBackend = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+  const { service } = serviceNames;
+  if (!isStableDefaultBackend(route.object, serviceNames)) return [];
+  return [
+    createRouteFinding(
+      'route-default-backend',
+      route,
+      `: spec.defaultBackend routes to Service ${service}, but only paths can be split`,
+      'Replace it with a rule for the path `/`.',
+    ),
+  ];
+};
+
+const checkTrafficPredicateAnnotation = (route: WeightedRoute): readonly Finding[] => {
+  if (!hasTrafficPredicate(route.object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '')) return [];
+  return [
+    createRouteFinding(
+      'skipper-traffic-predicate',
+      route,
+      `: annotation ${SKIPPER_PREDICATE_ANNOTATION} has a Traffic() predicate, which cannot be combined with weights`,
+      `Use weights in ${BACKEND_WEIGHTS_ANNOTATION} instead.`,
+    ),
+  ];
+};
+
+const checkConsistentHashAnnotation = (route: WeightedRoute): readonly Finding[] => {
+  if (route.object.metadata.annotations?.[LOAD_BALANCER_ANNOTATION] !== CONSISTENT_HASH) return [];
+  return [buildPodAffinityFinding(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`)];
+};
+
+/** Creates a function that counts the backends which share a rule's Ingress path. */
+const createPathBackendCounter = (object: KubeObject) => {
+  const groups = groupIngressBackendsByPath(object);
+  return ({ signature }: RouteRule): number =>
+    groups.find((group) => group.signature === signature)?.entries.length ?? 1;
+};
+
+const isSkipperIngress = (object: KubeObject): boolean =>
+  hasIngressClass(object, 'skipper') || object.metadata.annotations?.[BACKEND_WEIGHTS_ANNOTATION] !== undefined;
+
+/**
+ * The adapter for Skipper Ingresses. An annotation gives each Service a weight, which applies to every path that has
+ * several Services.
+ */
+export const skipperIngressAdapter: RouteAdapter = {
+  kind: createIngressKind('skipper'),
+  // Skipper's weights are relative numbers. The rollout writes integers, because they are exact.
+  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
+  zeroWeightEntry: true,
+  noneIfAbsent: true,
+  parseRules: parseSkipperIngressRules,
+  handlesObject: isSkipperIngress,
+  routesOutsideRules: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
+  insert: (_rule, stable, { canary }, { canaryService }, object) => {
+    if (canaryService === null) return [];
+    const entries = groupIngressBackendsByPath(object).find((group) =>
+      group.entries.some(({ at }) => at === stable.at),
+    )?.entries;
+    const { backend }: Partial<IngressPath> = stable.fields;
+    const canaryBackend = { ...backend, service: { ...backend?.service, name: canaryService } };
+    return [
+      // The canary is inserted ahead of its path's other entries, so that only its route gains Skipper predicates (see
+      // `buildInsertFirstOperation`).
+      buildAddOperation(
+        entries?.[0]?.at ?? stable.at,
+        cloneJsonWithChanges({ ...stable.fields, backend: canaryBackend }),
+      ),
+      buildAddOperation(buildServiceWeightPointer(canaryService), canary),
+    ];
+  },
+  remove: (_rule, backend) => removeIngressPathAndWeight(backend),
+  restoreForm: restoreWeightsAnnotation,
+  rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/backend/service/name`, service)]),
+  undefine: ({ object }, { canaryService }) => {
+    const weights = parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION) ?? {};
+    if (canaryService === null || !Object.hasOwn(weights, canaryService)) return [];
+    return [buildRemoveOperation(buildServiceWeightPointer(canaryService))];
+  },
+  encode: ({ object }, operations, shouldTestOldText) =>
+    mergeSkipperIngressOperations(object, BACKEND_WEIGHTS_ANNOTATION, operations, shouldTestOldText),
+  check: (route, serviceNames, isRolloutStarted) => {
+    if (isRolloutStarted) return [];
+    return [
+      ...checkDefaultBackend(route, serviceNames),
+      ...checkTrafficPredicateAnnotation(route),
+      ...checkAnnotationRoutePriorities(route, createPathBackendCounter(route.object)),
+      ...checkConsistentHashAnnotation(route),
+    ];
+  },
+  listWrittenFields: ({ text }, { canaryService }) => [
+    `${text}[${canaryService}]`,
+    `metadata.annotations[${BACKEND_WEIGHTS_ANNOTATION}]`,
+  ],
+};

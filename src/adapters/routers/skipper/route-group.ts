@@ -1,0 +1,264 @@
+import type { Finding } from '../../../base/findings/finding.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../../base/kube/objects/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
+import { problem, type Result } from '../../../base/util/units.ts';
+import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { createRouteKind } from '../base/kinds.ts';
+import type { BackendRole, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
+import {
+  type BackendDescription,
+  type BackendListFormat,
+  buildRemoveBackendOperations,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  parseBackendList,
+  parseRouteRules,
+} from '../base/weighted/entries.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { buildInsertFirstOperation, CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';
+import {
+  buildRouteBackendsPointer,
+  DEFAULT_BACKENDS_POINTER,
+  findStableBackendListForRoute,
+  getRouteGroupSpec,
+  listBackendDefinitions,
+  listRouteGroupRoutes,
+  type RouteGroupBackend,
+  type RouteGroupBackendReference,
+  type RouteGroupRoute,
+  usesDefaultBackends,
+} from './route-group-spec.ts';
+import { checkRouteGroupPriorities } from './route-priority.ts';
+
+/** Returns the name of the preview backend, which routes to stable while the preview is off. */
+export const toPreviewBackendName = (name: string): string => `${name}-preview`;
+
+/**
+ * Lists the names of the existing preview backends for stable's Service. The set is empty if the rollout has no
+ * preview.
+ */
+export const listPreviewBackendNames = (
+  object: KubeObject,
+  { preview, service }: Pick<ServiceNames, 'preview' | 'service'>,
+): ReadonlySet<string> => {
+  const definitions = preview === undefined ? [] : listBackendDefinitions(object);
+  const definedNames = new Set(definitions.map(({ name }) => name));
+  const stable = definitions.filter(({ serviceName }) => service !== null && serviceName === service);
+  return new Set(stable.map(({ name }) => toPreviewBackendName(name ?? '')).filter((name) => definedNames.has(name)));
+};
+
+/** Returns true if the route uses a preview backend, whether the preview is on or off. */
+export const isRouteGroupPreviewRoute = (route: RouteGroupRoute, previewNames: ReadonlySet<string>): boolean =>
+  (route.backends ?? []).some(({ backendName }) => previewNames.has(backendName ?? ''));
+
+/**
+ * Returns the name of the canary's backend definition in a RouteGroup. Routes reference backends by name, and the
+ * canary's is a copy of stable's.
+ */
+const toCanaryBackendName = (name: string): string => `${name}-canary`;
+
+export interface BackendDefinition {
+  readonly name: string;
+  readonly at: string;
+  readonly role: BackendRole;
+  readonly fields: RouteGroupBackend;
+}
+
+export const classifyRouteGroupBackends = (
+  object: KubeObject,
+  serviceNames: ServiceNames,
+): readonly BackendDefinition[] => {
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const previewNames = listPreviewBackendNames(object, serviceNames);
+  const definitions: BackendDefinition[] = [];
+  for (const [index, fields] of listBackendDefinitions(object).entries()) {
+    const { name, type, serviceName } = fields;
+    if (name === undefined || previewNames.has(name)) continue;
+    const isService = (!type || type === 'service') && serviceName !== undefined;
+    const role = classifyBackendService(isService ? { name: serviceName, namespace } : null, serviceNames);
+    definitions.push({ name, at: `/spec/backends/${index}`, role, fields });
+  }
+  return definitions;
+};
+
+const ROUTE_GROUP = createRouteKind('zalando.org/v1', 'RouteGroup', 'routegroups');
+
+/**
+ * Skipper treats an omitted weight as 0, and splits traffic evenly if all weights are 0.
+ * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/traffic.go
+ */
+const BACKEND_LIST_FORMAT: BackendListFormat = {
+  weight: 'weight',
+  getDefaultWeight: (written) => (written.every((weight) => (weight ?? 0) === 0) ? 1 : 0),
+};
+
+const createRouteGroupBackendParser = (definitions: readonly BackendDefinition[]) => {
+  const stableNames = definitions.filter(({ role }) => role === 'stable').map(({ name }) => name);
+  return (entry: RouteGroupBackendReference): BackendDescription | null => {
+    const name = asString(entry.backendName);
+    if (name === null) return null;
+    const definition = definitions.find((candidate) => candidate.name === name);
+    const stableName = stableNames.find((stable) => toCanaryBackendName(stable) === name) ?? null;
+    // A reference to the canary backend still counts as the canary's if its definition was removed. The next patch
+    // restores the definition.
+    const role = definition?.role ?? (stableName === null ? 'foreign' : 'canary');
+    const pair = role === 'canary' ? (stableName ?? name) : name;
+    return { role, name, pair, key: name, identity: ['/backendName'] };
+  };
+};
+
+/** A list of backends in a RouteGroup, with its location and the match conditions of its route. */
+interface LocatedBackendList {
+  readonly text: string;
+  readonly at: string;
+  readonly list: readonly RouteGroupBackendReference[] | undefined;
+  readonly conditions: unknown;
+}
+
+/** Collects each list of backends in a RouteGroup. Preview routes are skipped. */
+const collectRouteGroupBackendLists = (
+  object: KubeObject,
+  previewNames: ReadonlySet<string>,
+): readonly LocatedBackendList[] => {
+  const { defaultBackends } = getRouteGroupSpec(object);
+  const lists: LocatedBackendList[] = [];
+  if (defaultBackends !== undefined) {
+    lists.push({ text: 'spec.defaultBackends', at: DEFAULT_BACKENDS_POINTER, list: defaultBackends, conditions: null });
+  }
+  for (const [index, route] of listRouteGroupRoutes(object).entries()) {
+    if (usesDefaultBackends(route) || isRouteGroupPreviewRoute(route, previewNames)) continue;
+    lists.push({
+      text: `spec.routes[${index}].backends`,
+      at: buildRouteBackendsPointer(index),
+      list: route.backends,
+      conditions: [route.path, route.pathSubtree, route.pathRegexp, route.methods, route.predicates],
+    });
+  }
+  return lists;
+};
+
+const parseRouteGroupRules = (object: KubeObject, serviceNames: ServiceNames): Result<readonly RouteRule[], string> => {
+  const { backends: definitions, routes } = getRouteGroupSpec(object);
+  if (!Array.isArray(definitions) || !definitions.every(isRecord))
+    return problem('spec.backends is not a list of backends');
+  if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
+  const describeEntry = createRouteGroupBackendParser(classifyRouteGroupBackends(object, serviceNames));
+  const lists = collectRouteGroupBackendLists(object, listPreviewBackendNames(object, serviceNames));
+  return parseRouteRules(lists, ({ text, at, list, conditions }, index) => {
+    const backends = parseBackendList(list, at, describeEntry, BACKEND_LIST_FORMAT);
+    if (backends === null) return `${text} is not a list of backends with integer weights`;
+    return { index, text, signature: toCanonicalJson(conditions), backends, form: null };
+  });
+};
+
+const addCanaryBackendDefinitions = (
+  { object, rules: routeRules }: WeightedRoute,
+  serviceNames: ServiceNames,
+): readonly PatchOperation[] => {
+  const definitions = classifyRouteGroupBackends(object, serviceNames);
+  const usedNames = new Set(routeRules.flatMap((rule) => listBackendsByRole(rule, 'stable').map(({ name }) => name)));
+  return definitions
+    .filter(({ name, role }) => role === 'stable' && usedNames.has(name))
+    .filter(({ name }) => !definitions.some((candidate) => candidate.name === toCanaryBackendName(name)))
+    .map(({ name, fields }) =>
+      buildAddOperation(
+        '/spec/backends/-',
+        cloneJsonWithChanges({ ...fields, name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
+      ),
+    );
+};
+
+const removeCanaryBackendDefinitions = (
+  { object }: WeightedRoute,
+  serviceNames: ServiceNames,
+): readonly PatchOperation[] => {
+  const definitions = classifyRouteGroupBackends(object, serviceNames).filter(({ role }) => role === 'canary');
+  return [
+    ...definitions.flatMap(({ at, name }) => [
+      buildTestOperation(`${at}/name`, name),
+      buildTestOperation(`${at}/serviceName`, serviceNames.canaryService),
+    ]),
+    ...[...definitions].reverse().map(({ at }) => buildRemoveOperation(at)),
+  ];
+};
+
+const checkCanaryBackendNameConflict = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+  const definitions = classifyRouteGroupBackends(route.object, serviceNames);
+  const conflictingDefinition = definitions.find(
+    ({ name, role }) =>
+      role === 'canary' ||
+      definitions.some((candidate) => candidate.role === 'stable' && toCanaryBackendName(candidate.name) === name),
+  );
+  if (conflictingDefinition === undefined) return [];
+  return [
+    createRouteFinding(
+      'route-name-conflict',
+      route,
+      `: spec.backends already defines ${conflictingDefinition.name}, the backend name needed for Service ${serviceNames.canaryService}`,
+      'Remove or rename it.',
+    ),
+  ];
+};
+
+const checkTrafficPredicates = (route: WeightedRoute): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const [index, { predicates }] of listRouteGroupRoutes(route.object).entries()) {
+    if (!predicates?.some(hasTrafficPredicate) || findStableBackendListForRoute(route, index) === undefined) continue;
+    findings.push(
+      createRouteFinding(
+        'skipper-traffic-predicate',
+        route,
+        `: spec.routes[${index}] splits its requests by a Traffic() predicate, which cannot be combined with weights`,
+        'Use backend weights instead.',
+      ),
+    );
+  }
+  return findings;
+};
+
+const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
+  classifyRouteGroupBackends(route.object, serviceNames)
+    .filter(({ role, fields }) => role === 'stable' && fields.algorithm === CONSISTENT_HASH)
+    .map(({ name }) => buildPodAffinityFinding(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`));
+
+/** The adapter for Skipper's RouteGroups: https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
+export const routeGroupAdapter: RouteAdapter = {
+  kind: ROUTE_GROUP,
+  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
+  zeroWeightEntry: true,
+  noneIfAbsent: true,
+  parseRules: parseRouteGroupRules,
+  insert: (_rule, stable, { canary }) => [
+    buildInsertFirstOperation(
+      stable,
+      cloneJsonWithChanges(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary }),
+    ),
+  ],
+  remove: buildRemoveBackendOperations,
+  rename: ({ at, pair }) => [buildAddOperation(`${at}/backendName`, pair)],
+  define: addCanaryBackendDefinitions,
+  undefine: removeCanaryBackendDefinitions,
+  check: (route, serviceNames, isRolloutStarted) => {
+    if (isRolloutStarted) return [];
+    return [
+      ...checkCanaryBackendNameConflict(route, serviceNames),
+      ...checkTrafficPredicates(route),
+      ...checkRouteGroupPriorities(route),
+      ...checkConsistentHashBackends(route, serviceNames),
+    ];
+  },
+  listWrittenFields: (rule, _serviceNames, isScaled) => {
+    const stableNames = listBackendsByRole(rule, 'stable').map(({ name }) => name);
+    return [
+      ...stableNames.map((name) => `spec.backends[${toCanaryBackendName(name)}]`),
+      ...stableNames.map((name) => `${rule.text}[${toCanaryBackendName(name)}]`),
+      isScaled ? `${rule.text}[].weight` : `${rule.text}[${stableNames[0] ?? ''}].weight`,
+    ];
+  },
+};

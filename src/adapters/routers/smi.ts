@@ -1,0 +1,135 @@
+import type { Finding } from '../../base/findings/finding.ts';
+import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
+import { asRecord, toCanonicalJson } from '../../base/util/shape.ts';
+import { ok, problem } from '../../base/util/units.ts';
+import { createRouteFinding } from './base/findings.ts';
+import type { RouteAdapter, RouteRule, ServiceNames } from './base/weighted/adapter.ts';
+import {
+  type BackendDescription,
+  classifyBackendService,
+  createBackendListWriters,
+  DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
+  parseBackendList,
+} from './base/weighted/entries.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
+import { LINKERD_SMI_DATA_PLANE } from './data-planes/others.ts';
+
+interface TrafficSplitBackend {
+  readonly service?: string;
+}
+
+interface TrafficSplitSpec {
+  /** The root Service, which clients call. */
+  readonly service?: string;
+  readonly matches?: readonly unknown[];
+  readonly backends?: readonly TrafficSplitBackend[];
+}
+
+const getTrafficSplitSpec = (object: KubeObject): TrafficSplitSpec => asRecord(object['spec']);
+
+/** TrafficSplit v1alpha1 is not supported, because it writes weights as quantities such as `500m`. */
+const TRAFFIC_SPLIT: SupportedRouteKind = {
+  apiVersion: 'split.smi-spec.io/v1alpha4',
+  kind: 'TrafficSplit',
+  plural: 'trafficsplits',
+  aliases: ['trafficsplit', 'trafficsplits'],
+  versions: ['v1alpha4', 'v1alpha3', 'v1alpha2'],
+};
+
+/** A TrafficSplit's backends are Services in its own namespace. */
+const createTrafficSplitBackendParser =
+  (namespace: string, serviceNames: ServiceNames) =>
+  ({ service: name }: TrafficSplitBackend): BackendDescription | null => {
+    if (name === undefined) return null;
+    return {
+      role: classifyBackendService({ name, namespace }, serviceNames),
+      name,
+      pair: '',
+      key: name,
+      identity: ['/service'],
+    };
+  };
+
+const parseTrafficSplitRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
+  const { service, matches, backends: list } = getTrafficSplitSpec(object);
+  const namespace = object.metadata.namespace ?? serviceNames.namespace;
+  const backends = parseBackendList(
+    list ?? [],
+    '/spec/backends',
+    createTrafficSplitBackendParser(namespace, serviceNames),
+    DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
+  );
+  if (backends === null) return problem('spec.backends is not a list of Services with integer weights');
+  if (backends.filter(({ role }) => role === 'stable').length > 1)
+    return problem(`spec.backends lists Service ${serviceNames.service} more than once`);
+  const rule: RouteRule = {
+    index: 0,
+    text: 'spec',
+    signature: toCanonicalJson([service, matches]),
+    backends,
+    form: null,
+  };
+  return ok([rule]);
+};
+
+const checkTrafficSplit: NonNullable<RouteAdapter['check']> = (route, { service }, isRolloutStarted) => {
+  if (isRolloutStarted) return [];
+  const { service: rootService, matches = [] } = getTrafficSplitSpec(route.object);
+  const findings: Finding[] = [
+    createRouteFinding(
+      'router-end-of-life',
+      route,
+      ': SMI was archived in October 2023, and no maintained mesh supports TrafficSplit without an extension',
+      'Move to the Gateway API: an HTTPRoute whose parent is the Service (Linkerd, Istio ambient).',
+    ),
+  ];
+  if (rootService === service)
+    findings.push(
+      createRouteFinding(
+        'smi-root-is-backend',
+        route,
+        `: Service ${service} is both the root service and a backend. Linkerd supports this, but other meshes may not`,
+        'If requests loop, set `spec.service` to a separate root Service.',
+      ),
+    );
+  if (matches.length > 0)
+    findings.push(
+      createRouteFinding(
+        'route-partial-split',
+        route,
+        ': only requests selected by its `matches` are split',
+        'All other requests go to the pods of `spec.service`.',
+      ),
+    );
+  return findings;
+};
+
+/**
+ * TrafficSplit weights are relative integers. The specification does not define what happens if all of them are 0.
+ * https://github.com/servicemeshinterface/smi-spec/blob/main/apis/traffic-split/v1alpha4/traffic-split.md
+ */
+const trafficSplitAdapter: RouteAdapter = {
+  kind: TRAFFIC_SPLIT,
+  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
+  zeroWeightEntry: true,
+  noneIfAbsent: true,
+  parseRules: parseTrafficSplitRules,
+  ...createBackendListWriters('service', () => 'spec.backends'),
+  check: checkTrafficSplit,
+};
+
+/**
+ * The router for SMI TrafficSplits. It works where an SMI mesh still runs, and warns that the specification is
+ * archived.
+ */
+export const smiRouter: TrafficRouter = createWeightedRouter({
+  name: 'smi',
+  title: 'SMI TrafficSplit (archived)',
+  dataPlanes: [LINKERD_SMI_DATA_PLANE],
+  adapters: [trafficSplitAdapter],
+  // A TrafficSplit has no status that could confirm a weight.
+  rung: 'V0',
+  settleMs: 10_000,
+  writes: ['`spec.backends[].weight`', 'an entry of `spec.backends` for the canary'],
+});

@@ -1,0 +1,208 @@
+import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import type { LookupFunction } from 'node:net';
+import { HttpsProxyAgent } from 'hpagent';
+import fetch from 'node-fetch';
+import pRetry from 'p-retry';
+import type { AnyMethodHttp, Http, HttpFailure, HttpOptions, HttpResult } from '../../../base/ports/http.ts';
+import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
+import { createSecretRedactor } from '../../../base/util/redact.ts';
+import { parseRetryAfter } from '../../../base/util/retry-after.ts';
+import { fetchThroughProxy, type RawHttpRequest, type RawHttpResponse } from './plain-proxy.ts';
+import { findProxyForUrl } from './proxy.ts';
+import {
+  BLOCKED_ADDRESS_ERROR_CODE,
+  isBlockedHost,
+  RefusedAddressError,
+  withMetadataAddressCheck,
+} from './refused-address.ts';
+
+/** The default size limit for a response body. A metrics provider that sends more is broken or hostile. */
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+const DEFAULT_RETRIES = 2;
+
+export interface HttpSettings {
+  /** The environment variables, of which HTTPS_PROXY, HTTP_PROXY, ALL_PROXY and NO_PROXY are read. */
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly userAgent?: string;
+  /** The DNS lookup function. Defaults to the system's resolver. */
+  readonly lookup?: LookupFunction;
+}
+
+/**
+ * Creates the HTTP client for everything except the Kubernetes and GitHub APIs. Redirects are not followed, so a 3xx is
+ * returned without a body. By default, only `get` retries network errors and 5xx responses. `timeoutMs` limits the
+ * whole call, including retries. A user and password in the URL become a Basic auth header.
+ */
+export const createHttpClient = (settings: HttpSettings): Http<string | Buffer> & AnyMethodHttp => {
+  const agents = new Map<string, HttpAgent>();
+  const getTransport = (url: URL, ca: string | null): Transport => {
+    const proxy = url.protocol === 'http:' ? findSupportedProxy(url, settings) : null;
+    if (proxy !== null) return proxy;
+    const key = JSON.stringify([url.protocol, url.host, ca]);
+    const agent = agents.get(key) ?? createHttpAgent(url, ca, settings);
+    agents.set(key, agent);
+    return agent;
+  };
+  const userAgent = settings.userAgent ?? 'canary-rollout';
+  return {
+    get: (address, options) =>
+      sendWithRetries({ method: 'GET', address, body: null }, options, getTransport, userAgent),
+    request: (method, address, body, options) =>
+      sendWithRetries({ method, address, body }, { ...options, retries: 0 }, getTransport, userAgent),
+    send: (method, address, body, options) =>
+      sendWithRetries({ method, address, body }, { retries: 0, ...options }, getTransport, userAgent),
+  };
+};
+
+const findSupportedProxy = (url: URL, { environment }: HttpSettings): string | null => {
+  const proxy = findProxyForUrl(url, environment);
+  if (proxy !== null && !/^https?:/.test(proxy))
+    throw new Error(`${new URL(proxy).protocol}// proxies are not supported`);
+  return proxy;
+};
+
+const createHttpAgent = (url: URL, ca: string | null, settings: HttpSettings): HttpAgent => {
+  const tls = ca === null ? {} : { ca };
+  const proxy = findSupportedProxy(url, settings);
+  if (proxy !== null) return new HttpsProxyAgent({ proxy, keepAlive: true, ...tls });
+  const lookup = withMetadataAddressCheck(settings.lookup);
+  return url.protocol === 'https:'
+    ? new HttpsAgent({ keepAlive: true, lookup, ...tls })
+    : new HttpAgent({ keepAlive: true, lookup });
+};
+
+/**
+ * Either an HTTP agent, which connects directly or through a CONNECT tunnel, or the URL of a proxy for plain HTTP
+ * requests.
+ */
+type Transport = HttpAgent | string;
+type TransportLookup = (url: URL, ca: string | null) => Transport;
+
+type HttpCall = Pick<RawHttpRequest, 'method' | 'body'> & { readonly address: string };
+
+const sendWithRetries = async (
+  { address, ...call }: HttpCall,
+  options: HttpOptions,
+  getTransport: TransportLookup,
+  userAgent: string,
+): Promise<HttpResult> => {
+  const target = parseUrlWithCredentials(address);
+  if (target === null) return { kind: 'unreachable', message: 'the address is not an http or https URL' };
+  const { url, authorization, secrets } = target;
+  const redact = createSecretRedactor([...secrets, ...options.headers.map(([, value]) => value)]);
+  const headers = [...options.headers];
+  if (!headers.some(([name]) => name.toLowerCase() === 'user-agent')) headers.unshift(['user-agent', userAgent]);
+  if (authorization !== null) headers.push(['authorization', authorization]);
+  const deadline = AbortSignal.timeout(options.timeoutMs);
+  const signal = AbortSignal.any([options.signal, deadline]);
+  try {
+    if (isBlockedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
+    const transport = getTransport(url, options.ca);
+    const maxResponseBytes = options.maxResponseBytes ?? MAX_BODY_BYTES;
+    return await pRetry(() => sendRequestOnce({ ...call, url, headers, maxResponseBytes, signal }, transport), {
+      retries: options.retries ?? DEFAULT_RETRIES,
+      minTimeout: 100,
+      factor: 3,
+      signal,
+      shouldRetry: ({ error }) => isTransientError(error),
+    });
+  } catch (error) {
+    if (error instanceof ServerError) return error.answer;
+    const [reason, cause] = describeRequestFailure(error, options, deadline);
+    return { kind: 'unreachable', message: redact(`${url.origin}: ${reason}`), ...(cause && { cause }) };
+  }
+};
+
+const parseUrlWithCredentials = (
+  address: string,
+): { url: URL; authorization: string | null; secrets: readonly string[] } | null => {
+  if (!URL.canParse(address)) return null;
+  const url = new URL(address);
+  if (url.protocol !== 'https:' && url.protocol !== 'http:') return null;
+  const user = decodePercentEncoding(url.username);
+  const password = decodePercentEncoding(url.password);
+  const secrets = [url.password, password];
+  const authorization =
+    user === '' && password === '' ? null : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
+  url.username = '';
+  url.password = '';
+  return { url, authorization, secrets: authorization === null ? [] : [...secrets, authorization] };
+};
+
+/** Wraps a 5xx response, so that the request is retried. The last response is returned to the caller. */
+class ServerError extends Error {
+  readonly answer: HttpResult;
+  constructor(response: HttpResult) {
+    super('server error');
+    this.answer = response;
+  }
+}
+
+const sendRequestOnce = async (request: RawHttpRequest, transport: Transport): Promise<HttpResult> => {
+  const { status, body, retryAfter } = await (typeof transport === 'string'
+    ? fetchThroughProxy(transport, request)
+    : fetchWithAgent(transport, request));
+  const response: HttpResult = {
+    kind: 'answer',
+    status,
+    body: status >= 300 && status < 400 ? '' : body,
+    retryAfterMs: parseRetryAfter(retryAfter, Date.now()),
+  };
+  if (status >= 500) throw new ServerError(response);
+  return response;
+};
+
+/** The body of a redirect is read too, so that the connection can be reused. */
+const fetchWithAgent = async (
+  agent: HttpAgent,
+  { url, maxResponseBytes: size, ...request }: RawHttpRequest,
+): Promise<RawHttpResponse> => {
+  const headers = request.headers.map(([name, value]): [string, string] => [name, value]);
+  const response = await fetch(url.href, { ...request, headers, agent, redirect: 'manual', size });
+  return { status: response.status, body: await response.text(), retryAfter: response.headers.get('retry-after') };
+};
+
+/**
+ * True if a failed request should be retried at once. A 5xx response with a Retry-After header is not, because the
+ * caller decides when to retry it.
+ */
+const isTransientError = (error: Error): boolean => {
+  if (error instanceof ServerError) return error.answer.kind === 'answer' && error.answer.retryAfterMs === null;
+  const { code, type } = getErrorCodeAndType(error);
+  return code !== BLOCKED_ADDRESS_ERROR_CODE && type !== 'max-size' && !isCertificateErrorCode(code);
+};
+
+const getErrorCodeAndType = (error: Error): { code: string; type: string } => ({
+  code: 'code' in error && typeof error.code === 'string' ? error.code : '',
+  type: 'type' in error && typeof error.type === 'string' ? error.type : '',
+});
+
+const isCertificateErrorCode = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
+
+/**
+ * These error codes mean that the connection closed before the response was complete. node-fetch uses
+ * ERR_STREAM_PREMATURE_CLOSE for a chunked body.
+ */
+const CONNECTION_CLOSED_CODES = ['ECONNRESET', 'ERR_STREAM_PREMATURE_CLOSE'];
+
+const describeRequestFailure = (
+  error: unknown,
+  options: HttpOptions,
+  deadline: AbortSignal,
+): readonly [string, HttpFailure?] => {
+  if (options.signal.aborted) return ['the request was cancelled'];
+  if (deadline.aborted) return [`no response within ${options.timeoutMs / 1000}s`, 'timeout'];
+  if (!(error instanceof Error)) return ['the request failed'];
+  const { code, type } = getErrorCodeAndType(error);
+  if (type === 'max-size')
+    return [
+      `the response is larger than ${(options.maxResponseBytes ?? MAX_BODY_BYTES) / 1024 / 1024} MiB`,
+      'too-large',
+    ];
+  if (isCertificateErrorCode(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
+  // node-fetch starts its error message with the whole URL, including the query string. That prefix is removed, which
+  // leaves only the reason for the failure.
+  const message = error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed';
+  return CONNECTION_CLOSED_CODES.includes(code) ? [message, 'cut-off'] : [message];
+};

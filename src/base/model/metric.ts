@@ -1,0 +1,529 @@
+import { z } from 'zod';
+import type { Ms, VersionRole } from '../util/units.ts';
+import type { ScrapeReading } from './readings.ts';
+import { doubtSchema } from './recheck.ts';
+import {
+  buildPerVersionSchema,
+  countSchema,
+  elapsedSchema,
+  flagSchema,
+  type Infer,
+  instantSchema,
+  textSchema,
+  widenSchemaType,
+} from './schema.ts';
+import type { ShareMeasurement } from './share.ts';
+import { PRESET_FAILURE_CAUSES } from './signals.ts';
+import { metricTimelineSchema } from './timeline.ts';
+
+// Types and schemas for the state of one metric's canary analysis.
+
+// The saved state of the sequential test, which src/core/analysis updates. The "subject" is the version under test, normally
+// the canary. The "reference" is the version that it is compared with.
+
+const requestCountsSchema = z.object({ requests: countSchema, failures: countSchema });
+/**
+ * The requests and failures counted for one version. The counts can be fractional, because a counter's increase between
+ * two scrapes may be prorated.
+ */
+export type RequestCounts = Infer<typeof requestCountsSchema>;
+
+export type CountsByVersion = Readonly<Record<VersionRole, RequestCounts>>;
+
+/** The requests that stable served although the route sent it no traffic, and how long they were counted for. */
+export const bypassCountSchema = z.object({ requests: z.number().min(0), ms: elapsedSchema });
+
+// A list of log-likelihood ratios. The maximum length is high because the list can hold a separate set of ratios for
+// every step of a plan.
+const logRatiosSchema = z.array(z.number().finite()).max(10_000);
+
+const riskDifferenceSchema = z.object({ weight: countSchema, sum: z.number().finite() });
+/**
+ * The difference in error rate between the version under test (normally the canary) and the other version. The
+ * difference is `sum / weight`, where `weight` is the effective sample size.
+ */
+export type RiskDifference = Infer<typeof riskDifferenceSchema>;
+
+const evidenceStartSchema = z.object({
+  /** The index of the step since which this statistical evidence of a regression has been accumulated. */
+  step: countSchema,
+  /** The log-likelihood ratios, one for each regression size that the sequential test considers. */
+  logs: logRatiosSchema,
+  /** The requests and failures of the version under test (normally the canary) since the start of `step`. */
+  subject: requestCountsSchema,
+  /** The requests and failures of the reference version (normally stable) since the start of `step`. */
+  reference: requestCountsSchema,
+  /**
+   * The difference between the versions' error rates since the start of `step`. A fallback test uses it to roll back
+   * obvious failures from the raw counts alone. Unset if an earlier version of the action saved the state.
+   */
+  difference: riskDifferenceSchema.exactOptional(),
+});
+/** The statistical evidence that a regression began at a given step, accumulated from that step on. */
+export type EvidenceStart = Infer<typeof evidenceStartSchema>;
+
+export const evidenceSchema = z.object({
+  /**
+   * The statistical evidence of a regression, accumulated separately from each step at which the regression may have
+   * begun.
+   */
+  starts: z.array(evidenceStartSchema).max(1000),
+  /**
+   * For each version, the log-likelihood ratios for the hypothesis that its error rate exceeds the metric's `ceiling`.
+   * Each list holds one set of ratios for each entry of `starts`. The lists are empty if no ceiling applies. For a
+   * latency metric, it applies only at the user's `bound`.
+   */
+  ceiling: z.object({ subject: logRatiosSchema, reference: logRatiosSchema }),
+  /**
+   * The log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `floor`, one set for each
+   * entry of `starts`. Empty if no floor applies. For a latency metric, it applies only at the user's `bound`.
+   */
+  floor: logRatiosSchema,
+  /**
+   * The log-likelihood ratios against the hypothesis "the version under test fails at least N times as often", one for
+   * each tested multiple N.
+   */
+  safe: logRatiosSchema,
+  /**
+   * The total requests and failures of the version under test (normally the canary) that the statistical test has
+   * counted.
+   */
+  subject: requestCountsSchema,
+  /**
+   * The total requests and failures of the reference version (normally stable) that the statistical test has counted.
+   */
+  reference: requestCountsSchema,
+});
+/**
+ * The statistical evidence that the version under test (`subject`, normally the canary) fails more often than the other
+ * version (`reference`).
+ *
+ * The test compares each version's share of the failures with its share of the requests, as a mixture of likelihood
+ * ratios. The result is valid at every poll, under any weights, and during incidents that affect both versions. See
+ * docs/concepts/canary-analysis.md for the method and its numbers.
+ */
+export type Evidence = Infer<typeof evidenceSchema>;
+
+const dispersionSumsSchema = z.object({
+  failures: countSchema,
+  /** The sum of the squared differences between the observed and the expected numbers of failures. */
+  deviation: countSchema,
+  /** The expected value of `deviation` if failures are independent. */
+  expected: z.number(),
+  /** The variance of `deviation` if failures are independent. */
+  variance: z.number(),
+});
+/** The running sums from which the analysis estimates overdispersion, which is how much failures cluster in bursts. */
+export type DispersionSums = Infer<typeof dispersionSumsSchema>;
+
+const dispersionViewSchema = z.object({
+  /** The sums for estimating how bursty failures are. They cover the fixed-length time windows that have ended. */
+  split: dispersionSumsSchema,
+  /**
+   * Failures are counted in fixed-length time windows, and `block` is the index of the current one. `open` holds that
+   * window's requests and failures so far, by pod or by shorter window. These counts are added to `split` before the
+   * state is saved.
+   */
+  block: z.number(),
+  open: widenSchemaType<readonly (readonly [key: string, tally: RequestCounts])[]>(z.tuple([])),
+});
+export type DispersionView = Infer<typeof dispersionViewSchema>;
+
+const overdispersionSchema = z.object({
+  /**
+   * The current dispersion factor. The log-likelihood ratios are divided by it, to allow for failures that come in
+   * bursts.
+   */
+  phi: z.number().min(1),
+  /**
+   * The failures of the reference version (normally stable), grouped in several ways to estimate how bursty they are.
+   * They are grouped by pod or by time, in short or long time windows.
+   */
+  views: z.array(dispersionViewSchema).max(10),
+  /**
+   * `failures` counts the failed requests of the version under test (normally the canary). `bursts` counts the pod
+   * scrapes that showed at least one failure. Their ratio is the mean burst size.
+   */
+  failures: countSchema,
+  bursts: countSchema,
+});
+/**
+ * An estimate of how bursty a metric's failures are. If stable has too little data from before the rollout, the
+ * estimate is made during the steps. See test/bench/judgement.md for the method and its numbers.
+ */
+export type Overdispersion = Infer<typeof overdispersionSchema>;
+
+export const verdictSchema = z.object({
+  /**
+   * The metric's verdict. `pending` means that there is too little data. `held` means that the weight does not rise,
+   * because the canary looks worse or both versions are unhealthy. `ignored` means that the metric is not analysed, as
+   * in a step with too little traffic.
+   */
+  kind: z.enum(['pass', 'pending', 'held', 'failed', 'ignored']),
+  /**
+   * The likelihood ratio against the version under test. With `held` or `failed`, it can be the combined score of all
+   * metrics. Null with `pending` or `ignored`, and if the test that decided does not compute one.
+   */
+  odds: z.number().nullable(),
+  /** A short explanation of the verdict, with the measured numbers. */
+  explanation: textSchema,
+  /**
+   * The additional check of a metrics preset, such as `client-errors` or `per-route`, that failed the metric. Unset for
+   * any other verdict, including a `held` from such a check.
+   */
+  cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
+  /** Set if a `failed` verdict may have another cause than the new version. It is then rechecked before a rollback. */
+  doubt: doubtSchema.exactOptional(),
+});
+/** One metric's verdict on the data of a step. */
+export type MetricVerdict = Infer<typeof verdictSchema>;
+
+const streamSchema = z.object({
+  /**
+   * The latency above which a request counts as slow, in the histogram's unit. It is null if failed requests are
+   * counted instead of slow ones, and for a latency metric without buckets.
+   */
+  bound: z.number().finite().nullable(),
+  /**
+   * Each version's counter increases that are not analysed yet, because the other version has no data for the same
+   * period. A value is null until that version has reported an increase.
+   */
+  pending: buildPerVersionSchema(requestCountsSchema.nullable()),
+  /**
+   * Each version's analysed requests and failures, which leave out the `ignore-first` period. They start again from
+   * zero after a mirroring or `match` step.
+   */
+  total: buildPerVersionSchema(requestCountsSchema),
+  /**
+   * The value of `total` before each step of the current evidence. Unset if an earlier version of the action saved the
+   * state.
+   */
+  totalsBeforeStep: z
+    .array(z.object({ step: countSchema, total: buildPerVersionSchema(requestCountsSchema) }))
+    .max(1000)
+    .exactOptional(),
+  /** The state of the sequential test that compares how often the two versions' requests fail or are too slow. */
+  evidence: evidenceSchema,
+  /**
+   * The burstiness of failures, as learnt during the rollout. If unset, the dispersion factor from the plan applies.
+   */
+  clumps: overdispersionSchema.exactOptional(),
+});
+/**
+ * The counts and statistical evidence for one kind of bad request: failed requests, or requests slower than one latency
+ * threshold.
+ */
+export type EvidenceStream = Infer<typeof streamSchema>;
+
+/** Records that a counter decreased, while it is still unknown whether the pod restarted. */
+export interface SuspectedCounterReset {
+  readonly arm: VersionRole;
+  readonly pod: string;
+  readonly since: Ms;
+}
+
+/**
+ * Each version's requests that have been counted, but are not yet included in the canary's measured share of the
+ * traffic.
+ */
+export interface PendingShareCounts extends Readonly<Record<VersionRole, number>> {
+  readonly scrapes: number;
+  /** The length of the period in which each version's requests were counted, averaged over its pods. */
+  readonly ms?: Readonly<Record<VersionRole, Ms>>;
+}
+
+// Negative values are allowed, because a sum of prorated counts can fall a rounding error below zero.
+const routeCountsSchema = z.record(z.string().max(300), z.number().finite());
+const indexSchema = z.number().int().min(0);
+
+const stepResponsesSchema = z.object({
+  step: indexSchema,
+  canary: routeCountsSchema,
+  stable: routeCountsSchema,
+  /** The number of requests that the canary should have received, given its weight and stable's request count. */
+  due: countSchema,
+});
+/** The responses of both versions over the same period of one step. */
+export type StepResponses = Infer<typeof stepResponsesSchema>;
+
+const stepTrafficSchema = z.object({ step: indexSchema, ms: elapsedSchema, canary: countSchema, stable: countSchema });
+/**
+ * The estimated number of requests that each version served in `ms` of one step. A scrape that spans two steps is
+ * divided between them.
+ */
+export type StepTraffic = Infer<typeof stepTrafficSchema>;
+
+const trafficCountsSchema = z.object({
+  /** The time up to which all scrape targets have been counted. */
+  until: instantSchema,
+  steps: z.array(stepTrafficSchema).max(100),
+  /**
+   * The period since the canary last served users. `ms` is its length. `due` is the number of requests that the canary
+   * should have received at its weight. `answered` counts the stray requests, such as probes, that it did serve.
+   */
+  silence: z.object({ ms: elapsedSchema, due: countSchema, answered: countSchema }),
+});
+export type TrafficCounts = Infer<typeof trafficCountsSchema>;
+
+const latencyProfilesSchema = z.object({
+  /**
+   * The request counts by latency, with exponential decay so that recent requests count more. They were last updated at
+   * `at`.
+   */
+  recent: routeCountsSchema,
+  at: instantSchema,
+  /** The request counts by latency, without the short warm-up of new pods (30 seconds and 20 requests per pod). */
+  started: routeCountsSchema,
+  /** The request counts by latency, without the long warm-up of new pods (normally two minutes). */
+  warm: routeCountsSchema,
+  /** The request counts by latency that `started` leaves out. Unset if an earlier version of the action saved them. */
+  cold: routeCountsSchema.exactOptional(),
+  /** The request counts by latency from pods that have had twice the warm-up of the last promoted release. */
+  overdue: routeCountsSchema.exactOptional(),
+  /** For each HTTP route, the logarithm of the evidence score that the mean latency is higher. */
+  meanLogOdds: routeCountsSchema.exactOptional(),
+});
+/**
+ * The latency of both versions: request counts and latency sums by HTTP route, and slow requests by bucket boundary. It
+ * is used to detect a slowdown.
+ */
+export type LatencyProfiles = Infer<typeof latencyProfilesSchema>;
+
+const warmUpSchema = z.object({
+  since: instantSchema,
+  pods: countSchema,
+  requests: countSchema,
+  /** When each pod got its first user, and its request count since then. Empty if the series do not name the pods. */
+  byPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
+});
+/**
+ * When the version under test (normally the canary) last got new pods, how many were ready, and its request count since
+ * then.
+ */
+export type WarmUp = Infer<typeof warmUpSchema>;
+
+const uncountedErrorsSchema = z.object({
+  /**
+   * The number of 5xx responses in the `requests` series that the `failures` selector neither matches nor excludes on
+   * purpose. If that selector reads a different Prometheus metric, all 5xx responses are counted.
+   */
+  errors: countSchema,
+  /**
+   * The failures that the metric's `failures` selector counted while the 5xx responses in `errors` were counted. It
+   * applies if that selector reads a different Prometheus metric than `requests`.
+   */
+  counted: countSchema,
+  /** The timestamp of the newest sample that was read. */
+  until: instantSchema,
+});
+/** The 5xx responses that appear in a metric's `requests` series, but that its `failures` series do not count. */
+export type UncountedErrors = Infer<typeof uncountedErrorsSchema>;
+
+export const metricStateSchema = z.object({
+  name: textSchema,
+  /** The earliest time at which the metric is queried again. */
+  nextAt: instantSchema,
+  /**
+   * The sequential tests that run for this metric, each with its counts. An error metric has one, and a latency metric
+   * has one for each analysed histogram bucket boundary. A `query` metric has none.
+   */
+  streams: z.array(streamSchema).max(50),
+  /** The number of failures of each canary pod that had any, for at most 50 pods. Only an error metric records them. */
+  failuresByPod: z.record(z.string().max(253), countSchema),
+  /**
+   * The pods whose counters decreased. Each stays here until a poll of the pods shows whether it restarted. The list is
+   * always saved empty.
+   */
+  doubts: widenSchemaType<readonly SuspectedCounterReset[]>(z.tuple([])),
+  /**
+   * The version under test. It is the canary until automatic rollback is no longer available, and then the updated
+   * stable. The field changes at the metric's next query. For a `query` metric it stays `canary`.
+   */
+  subject: z.enum(['stable', 'canary']),
+  /**
+   * When the metric would first have rolled the release back, and why. It is recorded for a dry-run metric, and for
+   * every metric if the whole analysis is a dry run. Null if there was no such failure.
+   */
+  wouldHave: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
+  /**
+   * Each version's requests and failures in the current step. For a latency metric, failures are the requests slower
+   * than its first bound. A `query` metric does not use them.
+   */
+  step: buildPerVersionSchema(requestCountsSchema),
+  /**
+   * Each version's requests and failures in the whole rollout, except for a mirroring step. For a latency metric,
+   * failures are the requests slower than its first bound. A `query` metric does not use them.
+   */
+  total: buildPerVersionSchema(requestCountsSchema),
+  /**
+   * The number of requests that each version served since the weight was verified, counted only between scrapes after
+   * that time. They check the weight and estimate the request rate. The reports use `shareMeasurement` instead.
+   */
+  share: buildPerVersionSchema(countSchema),
+  /** The number of scrapes that the canary's measured share of the traffic (`share`) is based on. */
+  shareScrapes: countSchema,
+  /**
+   * For each version, how long the requests in `share` were counted for. The two durations differ, because each pod is
+   * scraped at its own time. Unset if an earlier version of the action began the step.
+   */
+  shareMs: buildPerVersionSchema(elapsedSchema).optional(),
+  /**
+   * Requests that are not yet included in the measured traffic share (`share`), because one version has no data or its
+   * counters have dropped. They are added once both versions are counted over the same period, and discarded if the gap
+   * cannot be filled. This field is not saved.
+   */
+  unshared: widenSchemaType<PendingShareCounts>(
+    z.object({ stable: z.literal(0), canary: z.literal(0), scrapes: z.literal(0) }),
+  ),
+  /**
+   * The number of consecutive scrapes, since the weight was verified, that showed no request on any canary pod. A
+   * `query` metric sets it only during the drain: to the number that confirms the drain, or to 0.
+   */
+  quietScrapes: countSchema,
+  /**
+   * When the metrics provider last returned usable data for this metric, or null if it never has. With a provider that
+   * reports in time buckets, it is also set while the first bucket at a weight is incomplete.
+   */
+  sampledAt: instantSchema.nullable(),
+  /**
+   * For a metrics provider that reports in fixed time buckets, the end of the newest bucket that was read for each
+   * version.
+   */
+  toldUntil: buildPerVersionSchema(instantSchema).exactOptional(),
+  /** For a `query` metric, each version's last value. */
+  value: buildPerVersionSchema(z.number().nullable()),
+  /** For a `query` metric, the number of measurements in this step. */
+  measurements: countSchema,
+  /** For a `query` metric, the number of failed measurements in this step. */
+  failed: countSchema,
+  /**
+   * For a `query` metric, the number of failed measurements over all steps. It is reset after a mirroring or `match`
+   * step, and when `promote` retries stable's update.
+   */
+  failedInAll: countSchema,
+  /**
+   * Since when the metric has had no usable data, or null if it has data. Missing data of the reference version also
+   * counts if the metric needs it. A new weight clears the field.
+   */
+  noDataSince: instantSchema.nullable(),
+  /** Why the metric has no usable data, or null if it has data. */
+  noDataWhy: textSchema.nullable(),
+  /** The metric's latest verdict. */
+  verdict: verdictSchema,
+  /**
+   * Each version's user requests by HTTP route, with their failures, statuses, slow requests and latency sums. Counting
+   * stops when stable is updated. The field is not saved if the state would be too large.
+   */
+  counts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
+  /** Both versions' values over time, for the report's charts. The field is not saved if the state would be too large. */
+  timeline: metricTimelineSchema.exactOptional(),
+  /** The HTTP routes that `counts` lists individually. */
+  routes: z.array(textSchema).max(100).exactOptional(),
+  /** The time up to which every canary pod has been scraped. */
+  scrapedUntil: instantSchema.exactOptional(),
+  /** True if counters decreased without a restart, so that some requests were not counted. */
+  isPartial: flagSchema,
+  /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
+  hasSubtractedUsers: flagSchema,
+  /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
+  assumedScrapes: countSchema.exactOptional(),
+  /** True if the new version lacks one of the latency bounds, so that some of its slow requests are not counted. */
+  hasOtherBuckets: flagSchema,
+  /**
+   * For each version, the start of a period without a job whose requests have not been counted yet, or null. Unset if
+   * the rollout was never reopened.
+   */
+  uncountedSince: buildPerVersionSchema(instantSchema.nullable()).exactOptional(),
+  /** True if the metrics provider had no history for a period without a job, as when pods are only scraped directly. */
+  isGapLost: flagSchema,
+  /**
+   * The sums of each pod's counters at its last direct scrape, which Prometheus may not have caught up with. The key is
+   * the version and pod.
+   */
+  countedAhead: z.record(z.string().max(300), requestCountsSchema).exactOptional(),
+  /** The 5xx responses that a user-written `failures` selector misses, counted from the first such response on. */
+  uncounted: buildPerVersionSchema(uncountedErrorsSchema).exactOptional(),
+  /**
+   * The responses of both versions in each of the last 10 steps, except for a step at 100%. Only a preset's error
+   * metric records them. The field is not saved if the state would be too large.
+   */
+  responses: z.array(stepResponsesSchema).max(100).optional(),
+  /**
+   * The requests that each version served in each step, and the period for which the canary has served no users. Only a
+   * preset's error metric records them, at weights between 0% and 100%. Unset under Flagger or Argo Rollouts.
+   */
+  traffic: trafficCountsSchema.optional(),
+  /**
+   * Set if both versions are doing far worse than stable did before the rollout. Only a preset's metrics are checked
+   * for this. `index` identifies the affected error rate or latency threshold in `streams`.
+   */
+  degraded: z.object({ since: instantSchema, at: instantSchema, index: indexSchema, ratio: countSchema }).optional(),
+  /**
+   * The latency of both versions by HTTP route. Only a latency metric records it. The field is not saved if the state
+   * would be too large.
+   */
+  latency: latencyProfilesSchema.optional(),
+  /**
+   * How far the version under test (normally the canary) has warmed up since it last got new pods. Only a latency
+   * metric records it.
+   */
+  warmUp: warmUpSchema.optional(),
+  /**
+   * The last sample of each counter series, from which the next increase is computed. Its key is the counter's role
+   * (such as `requests`), the version and the series id. Other keys hold times, such as when a pod was first seen
+   * (`pod|`) and since when a counter has been below its maximum (`low|`). This field is not saved, so a resumed
+   * rollout counts from its first new sample.
+   */
+  cursors: z.record(z.string(), z.tuple([instantSchema, z.number()])),
+  /**
+   * For each pod, a fingerprint that changes when a container restarts (`VersionStatus.lives`). It dates from the first
+   * read of the pod's counters, or from their last confirmed reset. The key is the version and pod. This field is not
+   * saved.
+   */
+  lives: z.record(z.string(), z.string()),
+});
+
+export interface MetricState extends Infer<typeof metricStateSchema> {
+  /**
+   * The recent scrapes of both versions. Some are counted only provisionally, until the other version's scrapes for the
+   * same period arrive. This field is not saved, so provisional counts become final when a rollout is resumed.
+   */
+  readonly recent?: RecentReadings | undefined;
+  /** The requests from which the reports take the canary's share at the current weight. This field is not saved. */
+  readonly shareMeasurement?: ShareMeasurement | undefined;
+}
+
+/**
+ * A scrape of the version under test (normally the canary) that is compared only provisionally. Some of the other
+ * version's scrape targets have not reported data for the same period yet.
+ */
+export interface OpenReading extends ScrapeReading {
+  readonly step: number;
+  /**
+   * How far the pod had warmed up at this scrape. A pod is `overdue` if the last promoted release was fast by then, and
+   * `warm` once no warm-up excuses it. Each value has its own counts in `LatencyProfiles`.
+   */
+  readonly warmth: 'cold' | 'started' | 'overdue' | 'warm';
+}
+
+/** The part of a metric's state that changes when the scrapes of both versions are compared. */
+export type ComparisonState = Pick<MetricState, 'streams' | 'responses' | 'latency'>;
+
+export interface RecentReadings {
+  /**
+   * Both versions' scrapes from the last 45 seconds, or the last four `counterMs` if that is longer. Older scrapes are
+   * kept while an entry of `open` needs them.
+   */
+  readonly readings: Readonly<Record<VersionRole, readonly ScrapeReading[]>>;
+  readonly open: readonly OpenReading[];
+  /**
+   * The scrapes of the version under test (normally the canary) for whose period the other version has no scrape yet.
+   * They are a subset of `open`.
+   */
+  readonly uncovered: readonly ScrapeReading[];
+  /**
+   * The comparison of canary and stable without the provisional scrapes in `open`, which still await the other
+   * version's data. Null while those scrapes contribute nothing.
+   */
+  readonly settled: ComparisonState | null;
+}

@@ -1,0 +1,177 @@
+// Collects the metrics of a Rollout's AnalysisTemplates, and substitutes the analysis arguments into them.
+
+import type { Result } from '../../../base/util/units.ts';
+import { isCredentialName } from '../../text/credentials.ts';
+import { substituteTemplateVariables } from '../metrics/variables.ts';
+import { CANARY_HASH_PLACEHOLDER, STABLE_HASH_PLACEHOLDER } from '../metrics/version-selectors.ts';
+import {
+  getRootField,
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  isFieldTrue,
+  listFieldItems,
+  parseFiniteNumber,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
+} from '../read/field.ts';
+import { ANALYSIS_TEMPLATE_KIND, CLUSTER_ANALYSIS_TEMPLATE_KIND, findReferencedSource } from '../read/sources.ts';
+import { buildMissingReferenceRow, type MigrationContext } from '../release.ts';
+import {
+  applyFieldMappings,
+  buildChangedBehaviourRow,
+  buildConvertedFieldRow,
+  buildManualStepRow,
+  buildUnsupportedFieldRow,
+  type ConversionRow,
+  type FieldMappings,
+} from '../row.ts';
+
+/** A metric of an Argo AnalysisTemplate, together with the Rollout's analysis that runs it. */
+export interface ArgoMetric {
+  readonly metric: SourceField;
+  /** True if a `dryRun` entry matches the metric, so that it is only reported and never fails the analysis. */
+  readonly isDryRun: boolean;
+  /** The Rollout's analysis that runs this metric. */
+  readonly analysis: SourceField;
+  /** Returns a field's text with the analysis arguments substituted. */
+  readonly substituteArguments: (field: SourceField) => Result<string, string>;
+}
+
+const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
+  ['args', buildConvertedFieldRow, 'Substituted into the metrics.'],
+  ['dryRun', buildConvertedFieldRow, '`dry-run`'],
+  ['startingStep', buildChangedBehaviourRow, 'Metrics are analysed from the first step.'],
+  [
+    'measurementRetention analysisRunMetadata',
+    buildUnsupportedFieldRow,
+    'There is no AnalysisRun. Measurements appear in the report.',
+  ],
+];
+
+/**
+ * Resolves an argument's `fieldRef` path in the Rollout, such as `metadata.labels['app']` or
+ * `spec.template.spec.containers[0].name`.
+ */
+const resolveRolloutFieldRef = (rollout: SourceObject, path: string): string | null => {
+  if (path === 'metadata.namespace') return '{{namespace}}';
+  if (path === 'status.currentPodHash') return CANARY_HASH_PLACEHOLDER;
+  // Other status fields are specific to one release, and a pod's `env` may hold secrets, so neither is resolved.
+  if (/^status\.|\benv\b/.test(path)) return null;
+  const keys = [...path.matchAll(/\[['"]([^'"]+)['"]\]|([^.[\]]+)/g)].map(
+    ([, quotedKey, key = '']) => quotedKey ?? parseFiniteNumber(key) ?? key,
+  );
+  return readFieldText(getRootField(rollout), ...keys) || null;
+};
+
+const resolveAnalysisArgument = (argument: SourceField, rollout: SourceObject): string | null => {
+  const hash = readFieldText(argument, 'valueFrom', 'podTemplateHashValue');
+  if (hash !== '') return hash === 'Latest' ? CANARY_HASH_PLACEHOLDER : STABLE_HASH_PLACEHOLDER;
+  if (!isFieldSet(getSubfield(argument, 'value')))
+    return resolveRolloutFieldRef(rollout, readFieldText(argument, 'valueFrom', 'fieldRef', 'fieldPath'));
+  return isCredentialName(readFieldText(argument, 'name')) ? null : readFieldText(argument, 'value');
+};
+
+/** An argument that the Rollout sets overrides the AnalysisTemplate's argument of the same name. */
+const createArgumentSubstituter = (
+  holders: readonly SourceField[],
+  rollout: SourceObject,
+): ArgoMetric['substituteArguments'] => {
+  const args = holders
+    .flatMap((holder) => listFieldItems(getSubfield(holder, 'args')))
+    .filter((arg) => isFieldSet(getSubfield(arg, 'value')) || isFieldSet(getSubfield(arg, 'valueFrom')));
+  return (field) =>
+    substituteTemplateVariables(readFieldText(field), (name) => {
+      const argument = args.find((arg) => `args.${readFieldText(arg, 'name')}` === name);
+      return argument === undefined ? null : resolveAnalysisArgument(argument, rollout);
+    });
+};
+
+/**
+ * True if a regex has only literal text, `.`, `.*`, anchors and alternatives. Other patterns from a user's file are not
+ * evaluated, because they could backtrack forever.
+ */
+const isSimpleRegex = (pattern: string): boolean => /^[\w .^$|-]*$/.test(pattern.replaceAll('.*', ''));
+
+/**
+ * The `metricName` of a `dryRun` entry is an unanchored regular expression. Source: argo-rollouts 9f8d111,
+ * utils/analysis/helpers.go.
+ */
+const matchesMetricNamePattern = (pattern: string, name: string): boolean =>
+  isSimpleRegex(pattern) &&
+  pattern.split('|').some((alternative) => {
+    // The parts of the pattern between its `.*` wildcards must occur in the metric's name in the same order.
+    let position = 0;
+    for (const piece of alternative.split('.*')) {
+      const pieceRegex = new RegExp(piece, 'g');
+      pieceRegex.lastIndex = position;
+      if (!pieceRegex.test(name)) return false;
+      position = pieceRegex.lastIndex;
+    }
+    return true;
+  });
+
+/** Older versions of Argo Rollouts have a single `templateName` directly in the analysis. */
+const listTemplateReferences = (holder: SourceField): readonly SourceField[] =>
+  isFieldSet(getSubfield(holder, 'templateName')) ? [holder] : listFieldItems(getSubfield(holder, 'templates'));
+
+/** Collects the metrics of all AnalysisTemplates that an analysis refers to, including nested templates. */
+export const collectAnalysisMetrics = (
+  analysis: SourceField,
+  { sources }: MigrationContext,
+): { readonly metrics: readonly ArgoMetric[]; readonly rows: readonly ConversionRow[] } => {
+  const holders = [analysis];
+  const rows: ConversionRow[] = [];
+  for (const holder of holders) {
+    for (const reference of listTemplateReferences(holder)) {
+      const isClusterScoped = isFieldTrue(reference, 'clusterScope');
+      const kind = isClusterScoped ? CLUSTER_ANALYSIS_TEMPLATE_KIND : ANALYSIS_TEMPLATE_KIND;
+      const namespace = isClusterScoped ? null : analysis.source.namespace;
+      const name = readFieldText(reference, 'templateName');
+      const template = findReferencedSource(sources, analysis.source, kind, name, namespace);
+      if (template === null) {
+        rows.push(buildMissingReferenceRow(reference, kind.kind, name));
+        continue;
+      }
+      rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedFieldRow, '`metrics`']]));
+      // The outer loop also visits the added template, because it may refer to further templates.
+      if (!holders.some(({ source }) => source === template)) holders.push(getSpecField(template));
+    }
+  }
+  const substituteArguments = createArgumentSubstituter(holders, analysis.source);
+  const dryRunEntries = holders.flatMap((holder) => listFieldItems(getSubfield(holder, 'dryRun')));
+  const metrics = holders.slice(1).flatMap((holder) => listFieldItems(getSubfield(holder, 'metrics')));
+  const matchesMetric = (dryRunEntry: SourceField, metric: SourceField): boolean =>
+    matchesMetricNamePattern(readFieldText(dryRunEntry, 'metricName'), readFieldText(metric, 'name'));
+  const unmatchedEntries = dryRunEntries.filter(
+    (dryRunEntry) => !metrics.some((metric) => matchesMetric(dryRunEntry, metric)),
+  );
+  return {
+    metrics: metrics.map((metric) => ({
+      metric,
+      analysis,
+      substituteArguments,
+      isDryRun: dryRunEntries.some((dryRunEntry) => matchesMetric(dryRunEntry, metric)),
+    })),
+    rows: [
+      ...rows,
+      ...holders.flatMap((holder) => applyFieldMappings(holder, ANALYSIS_FIELD_MAPPINGS)),
+      ...unmatchedEntries.map((dryRunEntry) =>
+        buildManualStepRow(
+          dryRunEntry,
+          `${isSimpleRegex(readFieldText(dryRunEntry, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`,
+        ),
+      ),
+    ],
+  };
+};
+
+/**
+ * Returns a field of an Argo AnalysisTemplate metric, with its arguments substituted. Returns an empty string if the
+ * field is missing or uses an unknown argument.
+ */
+export const readMetricSetting = ({ metric, substituteArguments }: ArgoMetric, ...path: readonly string[]): string => {
+  const text = substituteArguments(getSubfield(metric, ...path));
+  return text.ok ? text.value : '';
+};

@@ -1,0 +1,135 @@
+import {
+  applyJsonPatch,
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  escapePointerSegment,
+  type PatchOperation,
+} from '../../../base/kube/objects/json-patch.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/objects/service-host.ts';
+import type { Json } from '../../../base/util/units.ts';
+import {
+  formatSourceKindAndName,
+  getFieldKey,
+  getRootField,
+  getSpecField,
+  getSubfield,
+  listChildFields,
+  listFieldItems,
+  readFieldNumber,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
+} from '../read/field.ts';
+import type { MigrationContext } from '../release.ts';
+import { formatKubectlPatch } from './script.ts';
+
+export interface BackendRewrite {
+  /**
+   * The Service that currently gets the traffic. `to` is the Service that gets it after the migration from Flagger or
+   * Argo Rollouts.
+   */
+  readonly from: string;
+  readonly to: string;
+  readonly canary: string;
+  /** The canary's subset. Set only if both versions are subsets of one Service. */
+  readonly canarySubset?: string;
+}
+
+export interface RoutePatch {
+  readonly route: SourceObject;
+  readonly operations: readonly PatchOperation[];
+}
+
+/** The fields in which the supported route kinds list their weighted backends. */
+const BACKEND_LIST_KEYS = ['backendRefs', 'services', 'route', 'backends', 'alternateBackends'];
+const BACKEND_NAME_PATHS = [['destination', 'host'], ['serviceName'], ['service'], ['name']];
+
+export const toFieldJsonPointer = ({ path }: SourceField): string =>
+  path.map((key) => `/${escapePointerSegment(String(key))}`).join('');
+
+const listBackendFields = (field: SourceField): readonly SourceField[] =>
+  BACKEND_LIST_KEYS.includes(getFieldKey(field)) && Array.isArray(field.value)
+    ? listFieldItems(field)
+    : listChildFields(field).flatMap(listBackendFields);
+
+const buildBackendPatchOperations = (
+  backend: SourceField,
+  { from, to, canary, canarySubset }: BackendRewrite,
+  isSoleBackend: boolean,
+): readonly PatchOperation[] => {
+  const field = BACKEND_NAME_PATHS.map((path) => getSubfield(backend, ...path)).find(
+    (candidate) => readFieldText(candidate) !== '',
+  );
+  if (field === undefined || !['', 'Service'].includes(readFieldText(backend, 'kind'))) return [];
+  const { namespace } = backend.source;
+  const service = parseServiceHost(readFieldText(field), readFieldText(backend, 'namespace') || (namespace ?? ''));
+  if (service === null || service.namespace !== namespace) return [];
+
+  const guard = buildTestOperation(toFieldJsonPointer(field), readFieldText(field));
+  const isCanary =
+    service.name === canary ||
+    (service.name === from && readFieldText(backend, 'destination', 'subset') === canarySubset);
+  if (isCanary) {
+    if (isSoleBackend || (readFieldNumber(backend, 'weight') ?? 0) > 0) return [];
+    return [guard, buildRemoveOperation(toFieldJsonPointer(backend))];
+  }
+  if (service.name !== from || from === to) return [];
+  return [guard, buildAddOperation(toFieldJsonPointer(field), replaceServiceInHost(readFieldText(field), to))];
+};
+
+/**
+ * True if the backend is the only one in its route rule, so that removing it would leave the rule empty. Always false
+ * in an OpenShift Route's `alternateBackends`, because the Route has another backend outside that list.
+ */
+const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
+  path.at(-2) !== 'alternateBackends' &&
+  listFieldItems(getSubfield(getRootField(source), ...path.slice(0, -1))).length === 1;
+
+export const listRouteObjectsToMigrate = ({ sources, catalogue }: MigrationContext): readonly SourceObject[] =>
+  sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
+
+/**
+ * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.
+ * Backends are patched last to first, so that the indexes stay valid. A patch never contains a whole rule, because the
+ * rule's headers may be secrets.
+ */
+export const buildCutoverRoutePatches = (
+  routes: readonly SourceObject[],
+  rewrite: BackendRewrite,
+): readonly RoutePatch[] =>
+  routes.map((route) => ({
+    route,
+    operations: listBackendFields(getSpecField(route))
+      .toReversed()
+      .flatMap((backend) => buildBackendPatchOperations(backend, rewrite, isOnlyBackendOfRule(backend))),
+  }));
+
+export const selectNonEmptyRoutePatches = (routePatches: readonly RoutePatch[]): readonly RoutePatch[] =>
+  routePatches.filter(({ operations }) => operations.length > 0);
+
+export const buildRoutePatchCommands = (routePatches: readonly RoutePatch[]): readonly string[] =>
+  selectNonEmptyRoutePatches(routePatches).map(({ route, operations }) => formatKubectlPatch(route, operations));
+
+/**
+ * Returns a note that a Service must be kept because a route still refers to it after patching, or null if none does.
+ * Annotations are searched too, because an ALB Ingress has its backends there.
+ */
+export const explainRemainingServiceReference = (
+  routePatches: readonly RoutePatch[],
+  service: string,
+): string | null => {
+  const referringPatch = routePatches.find(({ route, operations }) => {
+    const patchedRoute = getRootField({ ...route, content: applyJsonPatch(route.content as Json, operations) });
+    const actions = listChildFields(getSubfield(patchedRoute, 'metadata', 'annotations')).filter((annotation) =>
+      getFieldKey(annotation).includes('/actions.'),
+    );
+    const text = [
+      JSON.stringify(getSubfield(patchedRoute, 'spec').value),
+      ...actions.map((action) => readFieldText(action)),
+    ].join();
+    return text.split(/[^a-z0-9-]+/).includes(service);
+  });
+  if (referringPatch === undefined) return null;
+  return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceKindAndName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+};

@@ -1,0 +1,118 @@
+// Detects a version that returns 3xx, 4xx or a gRPC client error where stable succeeds. A bot that keeps its connection
+// to the canary looks the same, so a finding is rechecked before it causes a rollback.
+
+import type { StepResponses } from '../../../base/model/metric.ts';
+import {
+  addRouteCounts,
+  listHttpRoutesInRequestCounts,
+  parseRouteCountKey,
+  type RouteCounts,
+  sumMatchingRouteCounts,
+} from '../../../base/model/readings.ts';
+import type { Symptom } from '../../../base/model/recheck.ts';
+import type { MetricState } from '../../../base/model/rollout.ts';
+import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
+import { CLIENT_ERRORS_KEY, countAllRequests, countSymptom, countUnsuccessfulResponses } from '../recheck/symptom.ts';
+import { selectCountedResponses } from './counted-requests.ts';
+import { compareResponseCounts, type ResponseComparison } from './responses.ts';
+import type { SignalEvidence } from './signal-evidence.ts';
+import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
+
+const MIN_CLIENT_ERRORS = 5;
+/** The canary may have this multiple of stable's client error rate. */
+const CLIENT_ERROR_TOLERANCE = 1.25;
+/** The evidence score that shows that the canary has more unsuccessful responses of all kinds together. */
+const MIN_ODDS_OF_LOST_SUCCESSES = 3;
+
+interface ClientErrorComparison extends ResponseComparison {
+  readonly symptom: Symptom;
+  /** The canary's client errors beyond those that it would have at stable's rate. */
+  readonly excess: number;
+}
+
+const listClientErrorStatuses = (counts: RouteCounts): readonly string[] => [
+  ...new Set(
+    Object.keys(counts)
+      .map((key) => parseRouteCountKey(key)[0])
+      .filter(isClientError),
+  ),
+];
+
+/** Lists the tests: one for each route, one for each status, and one for all client errors together. */
+const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRoute: boolean): readonly Symptom[] => {
+  const routes = byRoute ? listHttpRoutesInRequestCounts(stable).filter((route) => route !== '') : [];
+  const statuses = new Set(listClientErrorStatuses(addRouteCounts([canary, stable])).map(toStatusGroup));
+  const signal = 'client-errors';
+  return [
+    ...routes.map((route): Symptom => ({ signal, countName: CLIENT_ERRORS_KEY, route })),
+    ...[...statuses].map((countName): Symptom => ({ signal, countName, route: null })),
+    { signal, countName: CLIENT_ERRORS_KEY, route: null },
+  ];
+};
+
+/** Compares a count as a share of all requests. */
+const compareShareOfRequests = (
+  steps: readonly StepResponses[],
+  count: (counts: RouteCounts) => number,
+  settings: { readonly phi: number; readonly tolerance: number },
+): ResponseComparison & { readonly excess: number } => {
+  const selectCounts = (counts: RouteCounts) => ({ requests: countAllRequests(counts), failures: count(counts) });
+  const excess = steps.reduce(
+    (sum, { canary, stable }) =>
+      sum + count(canary) - (count(stable) * countAllRequests(canary)) / Math.max(1, countAllRequests(stable)),
+    0,
+  );
+  return { ...compareResponseCounts(steps, selectCounts, settings), excess };
+};
+
+/**
+ * True if the client errors took the place of successes. A 400 instead of a 500, or a 410 instead of a 404, costs no
+ * user a response.
+ */
+const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: ClientErrorComparison): boolean => {
+  const count = (counts: RouteCounts): number => countUnsuccessfulResponses(counts, symptom.route);
+  const unsuccessful = compareShareOfRequests(steps, count, { phi: 1, tolerance: 1 });
+  return unsuccessful.odds >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
+};
+
+const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string => {
+  const countStatus = (status: string): number =>
+    sumMatchingRouteCounts(canary, (name, route) => name === status && (symptom.route ?? route) === route);
+  const statuses = listClientErrorStatuses(canary).filter((status) =>
+    [CLIENT_ERRORS_KEY, toStatusGroup(status)].includes(symptom.countName),
+  );
+  return statuses.sort((a, b) => countStatus(b) - countStatus(a))[0] ?? '';
+};
+
+/** Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. */
+export const findClientErrorEvidence = (
+  { responses: steps = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
+  { phi, byRoute }: { readonly phi: number; readonly byRoute: boolean },
+): SignalEvidence | null => {
+  const canary = addRouteCounts(steps.map((step) => step.canary));
+  const symptoms = listClientErrorSymptoms(canary, addRouteCounts(steps.map((step) => step.stable)), byRoute);
+  const comparisons: ClientErrorComparison[] = [];
+  for (const symptom of symptoms) {
+    if (countSymptom(canary, symptom) < MIN_CLIENT_ERRORS) continue;
+    const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
+    const comparison = { ...compareShareOfRequests(steps, count, { phi, tolerance: CLIENT_ERROR_TOLERANCE }), symptom };
+    if (comparison.odds > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
+  }
+  // The narrowest test that accounts for most of the excess is reported. Routes come first in the list.
+  const maxExcess = Math.max(...comparisons.map(({ excess }) => excess));
+  const finding = comparisons.find(({ excess }) => excess >= 0.75 * maxExcess);
+  if (finding === undefined) return null;
+  const { symptom } = finding;
+  const where = symptom.route === null ? '' : ` on ${quoteRouteLabel(symptom.route)}`;
+  const shown = selectCountedResponses(counts, (each) => ({
+    requests: countAllRequests(each),
+    failures: countSymptom(each, symptom),
+  }));
+  return {
+    cause: 'client-errors',
+    odds: comparisons.reduce((sum, { odds }) => sum + odds, 0) / symptoms.length,
+    failures: finding.canary.failures,
+    text: `the canary returns ${findMostFrequentStatus(canary, symptom)}${where} where stable succeeds. Share of all requests: ${formatFailureRates(shown)}`,
+    symptom,
+  };
+};

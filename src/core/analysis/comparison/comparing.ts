@@ -1,0 +1,301 @@
+// Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
+
+import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import type { ComparisonState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
+import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';
+import { getVersionUnderTest, NO_REQUEST_COUNTS } from '../metric-state.ts';
+import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
+import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
+import { trackPodWarmUp } from '../service/warm-up.ts';
+import { getOtherVersion } from '../versions.ts';
+import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
+import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from './evidence.ts';
+import { updateLatencyProfiles } from './latency-profiles.ts';
+import { scorePoissonExcess } from './poisson.ts';
+import { addStepResponses } from './responses.ts';
+import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+
+const NO_RECENT_READINGS: RecentReadings = {
+  readings: { stable: [], canary: [] },
+  open: [],
+  uncovered: [],
+  settled: null,
+};
+
+/**
+ * Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. A recheck
+ * needs all of its scrapes.
+ */
+const getScrapeRetentionMs = ({ plan, stage, rechecks }: Rollout): Ms =>
+  Math.max(
+    45_000,
+    4 * plan.timings.counterMs,
+    hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan, rechecks?.at(-1)?.doubt) : 0,
+  );
+
+/**
+ * Returns the metric state without its provisional evidence, which was computed before all pods of the other version
+ * had been scraped.
+ */
+export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
+  metric.recent?.settled == null
+    ? metric
+    : { ...metric, ...metric.recent.settled, recent: { ...metric.recent, settled: null } };
+
+/**
+ * Prepares a metric's state for saving, by dropping the recent scrapes that are kept for time alignment. Evidence from
+ * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
+ * compared with that version's next requests.
+ */
+export const withoutRecentScrapes = ({ recent, shareMeasurement: _unsaved, ...metric }: MetricState): MetricState => {
+  const { uncovered = [] } = recent ?? {};
+  const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
+    addPendingCounts(stream, metric.subject, sumScrapedRequestsAndFailures(uncovered, index));
+  return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
+};
+
+export interface ScrapedReadings {
+  /** The counts of each scrape interval that qualifies for analysis. */
+  readonly readings: readonly ScrapeReading[];
+  readonly targets: number;
+}
+
+/**
+ * Compares both versions' counts from one poll, and adds them to the evidence. The caller must first remove the
+ * previous poll's provisional evidence from `metric`, with `withoutProvisionalEvidence`.
+ */
+export const compareCanaryAndStableScrapes = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  scraped: Readonly<Record<VersionRole, ScrapedReadings>>,
+  now: Ms,
+): MetricState => {
+  const subject = getVersionUnderTest(rollout);
+  const before = metric.recent ?? NO_RECENT_READINGS;
+  const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
+    [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
+  const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
+  const { warmUp, labelled } = trackPodWarmUp(rollout, metric.warmUp, scraped[subject].readings, now);
+  const step = getEvidenceStepIndex(rollout, subject);
+  const open = [...before.open, ...labelled.map((reading) => ({ ...reading, step }))];
+  const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
+  const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
+  if (rollout.phase === 'rolling-back' || isCountingMatchedUserTraffic(rollout) || isOneSided) {
+    const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
+    return {
+      ...addScrapePairsToEvidence(rollout, spec, state, pairs),
+      recent: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),
+    };
+  }
+  const aligned = alignCanaryAndStableScrapes(open, {
+    subject: readings[subject],
+    reference: readings[getOtherVersion(subject)],
+    targets: scraped[getOtherVersion(subject)].targets,
+    scrapeMs: spec.store?.bucketMs ?? rollout.plan.timings.counterMs,
+  });
+  const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settled);
+  const { streams, responses, latency } = settled;
+  const settledState = aligned.provisional.length === 0 ? null : { streams, responses, latency };
+  return {
+    ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisional),
+    recent: dropExpiredScrapes(rollout, readings, aligned, settledState),
+  };
+};
+
+/**
+ * Lists both versions' scraped counts without aligning them in time. Used for an A/B test's cohort, during a rollback,
+ * and when one version is planned to get no traffic.
+ */
+const toUnalignedScrapeCounts = (
+  open: readonly OpenReading[],
+  reference: readonly ScrapeReading[],
+): readonly ReadingPair[] => {
+  const noCounts = { requests: 0, failures: [], counts: {} };
+  const noReference = { reference: null, cautiousReference: null, referenceRequests: 0 };
+  const step = open.at(-1)?.step ?? 0;
+  return [
+    ...reference.map(
+      (reading): ReadingPair => ({
+        ...noReference,
+        step,
+        warmth: 'cold',
+        to: reading.to,
+        subject: noCounts,
+        reference: reading,
+        cautiousReference: reading,
+      }),
+    ),
+    ...open.map(
+      (reading): ReadingPair => ({
+        ...noReference,
+        step: reading.step,
+        warmth: reading.warmth,
+        to: reading.to,
+        subject: reading,
+      }),
+    ),
+  ];
+};
+
+const dropExpiredScrapes = (
+  rollout: Rollout,
+  readings: RecentReadings['readings'],
+  { open, uncovered }: Pick<RecentReadings, 'open' | 'uncovered'>,
+  settled: ComparisonState | null,
+): RecentReadings => {
+  const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
+  const oldest = open.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
+  const keepRecent = (version: VersionRole): readonly ScrapeReading[] =>
+    readings[version].filter(({ to }) => to >= oldest);
+  return { readings: { stable: keepRecent('stable'), canary: keepRecent('canary') }, open, uncovered, settled };
+};
+
+const addScrapePairsToEvidence = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  pairs: readonly ReadingPair[],
+): MetricState => {
+  // A recheck measures the whole service, and does not compare the versions.
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metric;
+  const subject = getVersionUnderTest(rollout);
+  const recentReference = (metric.recent?.readings[getOtherVersion(subject)] ?? []).filter(
+    ({ to }) => to > getLastRecheckEnd(rollout),
+  );
+  const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
+  const sumRecentReferenceCounts = (index: number): RequestCounts =>
+    sumScrapedRequestsAndFailures(recentReference, index);
+  const streams = metric.streams.map((stream, index) =>
+    pairs.reduce((current, pair) => {
+      const withSubjectCounts =
+        pair.subject.failures.length === 0
+          ? current
+          : addPendingCounts(current, subject, sumScrapedRequestsAndFailures([pair.subject], index));
+      const withBothCounts =
+        pair.cautiousReference === null
+          ? withSubjectCounts
+          : addPendingCounts(
+              withSubjectCounts,
+              getOtherVersion(subject),
+              sumScrapedRequestsAndFailures([pair.cautiousReference], index),
+            );
+      return isAnalysed
+        ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step, sumRecentReferenceCounts(index))
+        : withBothCounts;
+    }, stream),
+  );
+  if (!isAnalysed) return { ...metric, streams };
+  if (spec.kind === 'latency')
+    return {
+      ...metric,
+      streams,
+      latency: updateLatencyProfiles(metric.latency, pairs, metric.counts?.[getOtherVersion(subject)] ?? {}),
+    };
+  const isPreset = spec.signals !== undefined && subject === 'canary';
+  return {
+    ...metric,
+    streams,
+    ...(isPreset && { responses: addStepResponses(rollout, metric.responses ?? [], pairs) }),
+  };
+};
+
+const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: RequestCounts): EvidenceStream => ({
+  ...stream,
+  pending: { ...stream.pending, [version]: addRequestCounts(stream.pending[version] ?? NO_REQUEST_COUNTS, counts) },
+});
+
+const MIN_LOG_ODDS_OF_INCIDENT = Math.log(100);
+
+/** After the promotion, traffic returns to stable in two analysed steps. */
+const RETURN_STEPS = 2;
+
+/**
+ * Adds the pending request and failure counts to the evidence. This waits until the other version has had a request,
+ * unless the plan sends it no traffic.
+ */
+const addPendingCountsToEvidence = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  stream: EvidenceStream,
+  step: number,
+  recentReference: RequestCounts,
+): EvidenceStream => {
+  const subject = getVersionUnderTest(rollout);
+  const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[getOtherVersion(subject)]];
+  const plannedCalibration = getMetricCalibration(rollout.plan.judgement, spec.name);
+  const isWithoutReference = isOtherVersionWithoutTraffic(rollout, subject);
+  const isReady =
+    subjectCounts !== null && (isWithoutReference || (referenceCounts !== null && referenceCounts.requests > 0));
+  if (!isReady) return stream;
+  const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
+  const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
+  const frozen = isWithoutReference
+    ? estimateIdleVersionFailureRatio(stream.total[getOtherVersion(subject)], recentReference, calibration.phi)
+    : null;
+  const tick = {
+    step,
+    subject: subjectCounts,
+    reference: referenceCounts ?? NO_REQUEST_COUNTS,
+    frozen,
+  };
+  const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.bound);
+  const evidence = isVersionWithoutUsers(rollout, spec, getOtherVersion(subject))
+    ? compareWithStableBaseline(rescaledStream, tick, settings)
+    : updateEvidence(rescaledStream.evidence, tick, settings);
+  return {
+    ...rescaledStream,
+    pending: {
+      stable: carryOverExcessFailures(stream.pending.stable),
+      canary: carryOverExcessFailures(stream.pending.canary),
+    },
+    evidence,
+  };
+};
+
+/**
+ * Returns the highest failure ratio that a version without traffic may have. It follows from the whole rollout, unless
+ * the version's last requests failed clearly more often. An incident has then begun, which hits both versions.
+ */
+const estimateIdleVersionFailureRatio = (total: RequestCounts, recent: RequestCounts, phi: number): number | null => {
+  const limit = computeFailureRatioUpperLimit(total, phi);
+  const isInIncident =
+    limit !== null && scorePoissonExcess(recent.failures, limit * recent.requests) >= MIN_LOG_ODDS_OF_INCIDENT;
+  return isInIncident ? computeFailureRatioUpperLimit(recent, phi) : limit;
+};
+
+/**
+ * Requests and failures are queried separately, so a scrape between the two queries can make failures arrive before
+ * their requests. Those failures are carried over, and counted when the requests arrive.
+ */
+const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts | null =>
+  pending !== null && pending.failures > pending.requests
+    ? { requests: 0, failures: pending.failures - pending.requests }
+    : null;
+
+/**
+ * True if the plan sends all traffic to the version under test, and none to the other version. This is never inferred
+ * from request counts, because they arrive late.
+ */
+const isOtherVersionWithoutTraffic = ({ traffic, plan }: Rollout, subject: VersionRole): boolean =>
+  plan.abilities.unit === 'requests' && traffic.wanted.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
+
+export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): number =>
+  subject === 'canary' ? plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) : RETURN_STEPS;
+
+/**
+ * Returns the index of the step that new evidence belongs to. While the canary scales up for the next step, this is
+ * still the step of the current weight. Full load counts as a step after the last one.
+ */
+export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): number => {
+  const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
+  if (subject === 'stable') return Number(hasAllTraffic);
+  if (hasAllTraffic && isCanaryAnalysedAtFullLoad(rollout.plan)) return rollout.plan.steps.length;
+  return Math.max(0, Math.min(rollout.step, rollout.steps.length - 1));
+};

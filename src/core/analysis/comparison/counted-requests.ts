@@ -1,0 +1,82 @@
+// The requests that a verdict shows. They are plain counts of whole scrapes. The evidence has other figures, which are
+// prorated to align the versions in time, and err on the side of the version under test.
+
+import type { CountsByVersion, EvidenceStart } from '../../../base/model/metric.ts';
+import type { RouteCounts } from '../../../base/model/readings.ts';
+import type { EvidenceStream, MetricState, RequestCounts } from '../../../base/model/rollout.ts';
+import { formatDuration } from '../../../base/util/format.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
+import { formatVersionName, getOtherVersion } from '../versions.ts';
+import type { AnalysisContext } from './scored-metric.ts';
+
+/** Records a test's totals before its first poll in a step. */
+export const markStepStartInTotals = (stream: EvidenceStream, step: number): EvidenceStream => {
+  const { totalsBeforeStep = [], total, evidence } = stream;
+  if (totalsBeforeStep.some((entry) => entry.step === step)) return stream;
+  // An earlier version of the action analysed this step, and did not record where it began.
+  if (evidence.starts.some((start) => start.step === step)) return stream;
+  return { ...stream, totalsBeforeStep: [...totalsBeforeStep, { step, total }] };
+};
+
+/** Returns the analysed requests from a step on, or null if it is not known where that step began. */
+const countRequestsSinceStep = (
+  { total, totalsBeforeStep = [] }: EvidenceStream,
+  step: number,
+): CountsByVersion | null => {
+  const before = totalsBeforeStep.find((entry) => entry.step === step)?.total;
+  if (before === undefined) return null;
+  const subtract = (version: VersionRole): RequestCounts => ({
+    requests: total[version].requests - before[version].requests,
+    failures: total[version].failures - before[version].failures,
+  });
+  return { canary: subtract('canary'), stable: subtract('stable') };
+};
+
+/** Picks one kind of response, such as a route's failures, from each version's counts for the whole rollout. */
+export const selectCountedResponses = (
+  counts: MetricState['counts'],
+  select: (counts: RouteCounts) => RequestCounts,
+): CountsByVersion => ({ canary: select(counts?.canary ?? {}), stable: select(counts?.stable ?? {}) });
+
+/** Both versions' counted requests, with a phrase for the part of the rollout that they cover. */
+interface ShownCounts {
+  readonly counts: CountsByVersion;
+  readonly period: string;
+}
+
+/** Selects a test's requests from the step at which `start` began, or else all that belong to its evidence. */
+export const selectShownCounts = (
+  stream: EvidenceStream,
+  start: EvidenceStart | null,
+  context: AnalysisContext,
+): ShownCounts => {
+  const { subject, step = 0, fullLoadStep, judgement } = context;
+  const warmUpNote =
+    judgement.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(judgement.ignoreFirstMs)}` : '';
+  const [firstStart] = stream.evidence.starts;
+  const firstStep = Math.min(firstStart?.step ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
+  const sinceStep = start === null || start === firstStart ? firstStep : start.step;
+  const counts = countRequestsSinceStep(stream, sinceStep);
+  if (counts === null) return { counts: stream.total, period: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
+
+  let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
+  if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
+  if (subject === 'stable') period = '';
+  if (sinceStep > firstStep && (subject === 'stable' || sinceStep === fullLoadStep))
+    period = ` since ${formatVersionName(subject)} took all traffic`;
+  const other = getOtherVersion(subject);
+  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, period: `${period}${warmUpNote}` };
+  const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? stream.total;
+  return {
+    counts: { ...counts, [other]: earlierCounts[other] },
+    period: `${period}${warmUpNote} (${other} measured earlier)`,
+  };
+};
+
+/** After a recheck or a late scrape, the step's counts and the evidence can cover different parts of a step. */
+export const describePartOfStep = (shown: CountsByVersion, inStep: CountsByVersion, step: number): string => {
+  const countSurplus = (version: VersionRole): number => Math.round(shown[version].requests - inStep[version].requests);
+  const surplus = countSurplus('canary') || (inStep.stable.requests > 0 ? countSurplus('stable') : 0);
+  if (surplus === 0) return '';
+  return surplus > 0 ? ` since step ${step + 1} began` : ' in the analysed part of the step';
+};

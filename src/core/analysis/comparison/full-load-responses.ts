@@ -1,0 +1,86 @@
+// Detects a canary that stops responding at full load. An app never counts a request that hangs, and a router counts it
+// only when the client gives up. Until then, the only sign is that responses are missing.
+import type { StepTraffic } from '../../../base/model/metric.ts';
+import { REQUESTS_KEY } from '../../../base/model/readings.ts';
+import type { MetricState, MetricVerdict, Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { formatNumber } from '../../../base/util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { computeScrapedPodShare } from '../counting/step-traffic.ts';
+import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
+import { computeObservedMs, computeServiceRequestRate, countAllRequests } from '../recheck/symptom.ts';
+import { type EventRate, scoreHigherRate, scorePoissonExcess, scorePoissonShortfall } from './poisson.ts';
+import { getMetricCalibration } from './verdict.ts';
+
+/** The first scrapes at full load are suspect if they have clearly less than this share of the expected responses. */
+const MIN_SHARE_OF_EXPECTED_RESPONSES = 0.9;
+const MIN_LOG_ODDS_TO_WAIT = Math.log(10);
+/** The last step may have had this multiple of the responses at full load, because traffic drifts. */
+const MAX_DRIFT_FACTOR = 1.5;
+const MIN_LOG_ODDS_TO_RECHECK = Math.log(1000);
+
+const findLastStepTraffic = ({ stage }: Rollout, { traffic, isPartial }: MetricState): StepTraffic | undefined =>
+  hasStageFlag(stage, 'isFullLoad') && isPartial !== true ? traffic?.steps.at(-1) : undefined;
+
+/**
+ * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The
+ * result only decides how long the stage waits. It is `unclear` until a loss of three quarters is ruled out.
+ * Ruling out a smaller loss would cost many good releases another scrape.
+ */
+export const assessFirstResponsesAtFullLoad = (
+  rollout: Rollout,
+  metric: MetricState,
+  since: Ms,
+): 'missing' | 'unclear' | 'as-expected' => {
+  const lastStep = findLastStepTraffic(rollout, metric);
+  if (lastStep === undefined) return 'as-expected';
+  const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
+  const scrapes = metric.recent?.readings.canary ?? [];
+  const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
+  const ratePerTarget = lastStep.canary / lastStep.ms / weight / targets;
+  let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];
+  for (const { from, to, requests } of scrapes.filter((scrape) => scrape.to > since)) {
+    responses += requests;
+    expectedInLastStep += ratePerTarget * weight * Math.max(0, since - from);
+    expectedAtFullLoad += ratePerTarget * (to - Math.max(since, from));
+  }
+  const minResponses = MIN_SHARE_OF_EXPECTED_RESPONSES * (expectedInLastStep + expectedAtFullLoad);
+  if (scorePoissonShortfall(responses, minResponses) >= MIN_LOG_ODDS_TO_WAIT) return 'missing';
+  const responsesIfMostHang = expectedInLastStep + expectedAtFullLoad / 4;
+  return scorePoissonExcess(responses, responsesIfMostHang) >= MIN_LOG_ODDS_TO_WAIT ? 'as-expected' : 'unclear';
+};
+
+/** Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. */
+const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic): EventRate => {
+  const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
+  if (recheck?.baseline != null && recheck.since >= (rollout.steps.at(-1)?.endedAt ?? 0))
+    return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
+  return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
+};
+
+/** Asks for a recheck if whole scrapes at full load show far fewer responses than the last step. Otherwise returns null. */
+export const checkResponsesAtFullLoad = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
+  const { plan, stage } = rollout;
+  const lastStep = findLastStepTraffic(rollout, metric);
+  if (lastStep === undefined || stage.verifiedAt === null || !canRecheck(rollout)) return null;
+  if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return null;
+
+  const observedMs = computeObservedMs(metric, stage.verifiedAt, plan.timings.counterMs);
+  const rate = computeServiceRequestRate(metric, stage.verifiedAt);
+  const before = findExpectedResponses(rollout, metric, lastStep);
+  if (before.events === 0) return null;
+  const logOdds = scoreHigherRate(before, { events: rate * observedMs, exposure: observedMs }, MAX_DRIFT_FACTOR);
+  const dispersion = getMetricCalibration(plan.judgement, metric.name).traffic?.dispersion ?? 1;
+  if (logOdds / dispersion < MIN_LOG_ODDS_TO_RECHECK) return null;
+
+  const healthy = before.events / before.exposure;
+  // With a level of 0, any response at weight 0 would count as a recovery.
+  const degraded = Math.max(rate, healthy / 20);
+  return {
+    kind: 'failed',
+    odds: null,
+    cause: 'unanswered',
+    explanation: `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthy, 'requests/s')}`,
+    doubt: { signal: 'unanswered', countName: REQUESTS_KEY, route: null, degraded, healthy },
+  };
+};

@@ -1,0 +1,274 @@
+// Compares both versions' responses to the generated requests of `load`, with the same sequential test as for metrics.
+import {
+  formatLoadRequest,
+  LOAD_ROUND_MS,
+  LOAD_SIGNALS,
+  type LoadResult,
+  type LoadRound,
+  type LoadSignal,
+  type LoadState,
+  type PlannedLoad,
+  type PlannedRequest,
+  type RequestState,
+} from '../../../base/model/load.ts';
+import type { Evidence, RequestCounts } from '../../../base/model/metric.ts';
+import type { PlannedAnalysis } from '../../../base/model/plan.ts';
+import { formatCount, formatDuration, formatNumber } from '../../../base/util/format.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import {
+  addRequestCounts,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+  ZERO_COUNTS,
+} from './evidence.ts';
+import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
+
+/**
+ * A response is slow if it takes more than twice stable's median, and exceeds that median by over 100 ms. A body has
+ * shrunk if it is under a quarter of stable's median size, and is either empty or over 64 bytes smaller.
+ */
+const SLOW_RESPONSE = { factor: 2, ms: 100 } as const;
+const SHRUNK_BODY = { factor: 4, bytes: 64 } as const;
+/** Stable's median latency and body size are computed from this many of its latest responses. */
+const MEDIAN_SAMPLE_SIZE = 15;
+
+/**
+ * The test settings for the errors, latency and body size of generated requests. The canary may fail `tolerance` times
+ * as often as stable. One round of requests counts as at most `perRound` failures, because one pause of a pod fails
+ * many requests at once. The cap does not bias the test, which depends only on how the failures split between the
+ * versions.
+ */
+const SIGNAL_TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; readonly perRound: number }>> = {
+  errors: { tolerance: 1.1, perRound: 2 },
+  latency: { tolerance: 2, perRound: 1 },
+  size: { tolerance: 1.5, perRound: 3 },
+};
+/**
+ * A separate test starts at each of the first few steps, to detect faults that begin late. More tests would bloat the
+ * saved state.
+ */
+const MAX_STEP_TESTS = 4;
+/**
+ * A failed generated request delays the next step if the evidence score is at least `odds`. The delay ends after
+ * `rounds` rounds of requests without another such failure.
+ */
+const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
+
+const buildLoadTestSettings = (signal: LoadSignal, phi = 1): EvidenceSettings => ({
+  steps: MAX_STEP_TESTS,
+  tolerance: SIGNAL_TESTS[signal].tolerance,
+  phi,
+  ceiling: null,
+  floor: null,
+});
+
+const INITIAL_REQUEST_STATE: RequestState = {
+  errors: NO_EVIDENCE,
+  latency: NO_EVIDENCE,
+  size: NO_EVIDENCE,
+  times: [],
+  sizes: [],
+  lastError: null,
+};
+
+export const INITIAL_LOAD_STATE: LoadState = {
+  requests: [],
+  rounds: 0,
+  answeredAt: null,
+  suspectUntil: 0,
+  trouble: null,
+  failure: null,
+};
+
+/** Describes why a response counts as failed, or returns null if it succeeded. The response body is never quoted. */
+export const describeLoadResponseError = (
+  { status, withinMs }: PlannedRequest,
+  response: LoadResult['response'],
+): string | null => {
+  if (response.kind !== 'response')
+    return response.kind === 'timeout' ? `no response within ${formatDuration(withinMs)}` : 'connection error';
+  const isExpected = status === null ? response.status >= 200 && response.status < 400 : response.status === status;
+  return isExpected ? null : `status ${response.status}`;
+};
+
+const computeMedian = (values: readonly number[]): number | null =>
+  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
+
+/** Returns the highest latency that does not count as slow, or null if latency is not compared. */
+const computeSlowResponseLimit = (request: PlannedRequest, { times }: RequestState): Ms | null => {
+  const stableMedian = request.comparesLatency ? computeMedian(times) : null;
+  return stableMedian === null ? null : Math.max(SLOW_RESPONSE.factor * stableMedian, stableMedian + SLOW_RESPONSE.ms);
+};
+
+/**
+ * Returns the smallest acceptable body size. Returns null if no minimum is configured and stable has not responded yet.
+ */
+const computeMinBodySize = ({ minSize }: PlannedRequest, { sizes }: RequestState): number | null => {
+  const stableMedian = computeMedian(sizes);
+  if (minSize !== null || stableMedian === null) return minSize;
+  return stableMedian === 0
+    ? 0
+    : Math.max(1, Math.min(Math.ceil(stableMedian / SHRUNK_BODY.factor), stableMedian - SHRUNK_BODY.bytes));
+};
+
+const getResponseBytes = ({ response }: LoadResult): number => (response.kind === 'response' ? response.bytes : 0);
+
+export interface LoadAnalysisOptions {
+  readonly load: PlannedLoad;
+  readonly judgement: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures' | 'ignoreFirstMs'>;
+  /** The index of the current step, or -1 before the first step. */
+  readonly step: number;
+}
+
+const addLoadResultsToEvidence = (
+  evidence: Evidence,
+  signal: LoadSignal,
+  { step }: LoadAnalysisOptions,
+  results: readonly LoadResult[],
+  isFailure: (result: LoadResult) => boolean,
+): Evidence => {
+  const countResults = (version: VersionRole): RequestCounts => {
+    const versionResults = results.filter((result) => result.arm === version);
+    return { requests: versionResults.length, failures: versionResults.filter(isFailure).length };
+  };
+  const [subject, reference] = [countResults('canary'), countResults('stable')];
+  const phi = Math.max(1, (subject.failures + reference.failures) / SIGNAL_TESTS[signal].perRound);
+  return updateEvidence(
+    evidence,
+    { step: step + 1, subject, reference, frozen: null },
+    buildLoadTestSettings(signal, phi),
+  );
+};
+
+/**
+ * Adds one round of responses to the evidence for one generated request. Both versions are tested against the same
+ * latency and size limits, so variation that stable also shows is not evidence against the canary.
+ */
+const updateLoadRequestState = (
+  before: RequestState,
+  request: PlannedRequest,
+  results: readonly LoadResult[],
+  options: LoadAnalysisOptions,
+): RequestState => {
+  const describeFailure = ({ response }: LoadResult): string | null => describeLoadResponseError(request, response);
+  const isFailure = (result: LoadResult): boolean => describeFailure(result) !== null;
+  const successes = results.filter((result) => !isFailure(result));
+  const stableSuccesses = successes.filter(({ arm }) => arm === 'stable');
+  const state = {
+    ...before,
+    times: [...before.times, ...stableSuccesses.map(({ ms }) => ms)].slice(-MEDIAN_SAMPLE_SIZE),
+    sizes: [...before.sizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE),
+  };
+  state.errors = addLoadResultsToEvidence(state.errors, 'errors', options, results, isFailure);
+
+  const maxLatencyMs = computeSlowResponseLimit(request, state);
+  if (maxLatencyMs !== null) {
+    // A new pod is slow until its caches and its JIT compiler are warm.
+    const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * LOAD_ROUND_MS) / 2);
+    const isTooSlow = ({ ms }: LoadResult): boolean => ms > maxLatencyMs;
+    state.latency = addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, isTooSlow);
+  }
+
+  const minBytes = computeMinBodySize(request, state);
+  if (minBytes !== null) {
+    const isTooSmall = (result: LoadResult): boolean => getResponseBytes(result) < minBytes;
+    state.size = addLoadResultsToEvidence(state.size, 'size', options, successes, isTooSmall);
+  }
+
+  const lastCanaryFailure = results.findLast((result) => result.arm === 'canary' && isFailure(result));
+  if (lastCanaryFailure !== undefined) state.lastError = describeFailure(lastCanaryFailure);
+  return state;
+};
+
+interface SignalScore {
+  readonly index: number;
+  readonly signal: LoadSignal;
+  readonly evidence: Evidence;
+  readonly odds: number;
+}
+
+const computeLoadTestEvidenceScores = (requests: readonly RequestState[]): readonly SignalScore[] =>
+  requests.flatMap((state, index) =>
+    LOAD_SIGNALS.map((signal) => ({
+      index,
+      signal,
+      evidence: state[signal],
+      odds: computeEvidenceScore(state[signal], buildLoadTestSettings(signal)),
+    })),
+  );
+
+const describeLoadFault = (signal: LoadSignal, request: PlannedRequest, state: RequestState): string => {
+  if (signal === 'errors') return `failed (${state.lastError})`;
+  if (signal === 'latency')
+    return `took longer than ${formatNumber((computeSlowResponseLimit(request, state) ?? 0) / 1000, 's')}`;
+  const limit = computeMinBodySize(request, state) ?? 0;
+  const stableSizeText = `stable returns ${formatCount(computeMedian(state.sizes) ?? 0)} bytes`;
+  return `returned ${limit <= 1 ? 'an empty body' : `fewer than ${formatCount(limit)} bytes`} (${stableSizeText})`;
+};
+
+/**
+ * Returns a failure if the generated requests show that the canary is worse, or null. As with metrics, the mean of all
+ * evidence scores decides. The explanation names the request and the signal (errors, latency or size) with the highest
+ * score.
+ */
+const findLoadTestFailure = (
+  requests: readonly RequestState[],
+  { load, judgement }: LoadAnalysisOptions,
+): LoadState['failure'] => {
+  const scores = computeLoadTestEvidenceScores(requests).map((score) =>
+    score.evidence.subject.failures < judgement.minFailures ? { ...score, odds: Math.min(1, score.odds) } : score,
+  );
+  const odds = scores.reduce((sum, score) => sum + score.odds, 0) / scores.length;
+  const [worst] = scores.toSorted((a, b) => b.odds - a.odds);
+  const [request, state] = [load.requests[worst?.index ?? 0], requests[worst?.index ?? 0]];
+  if (odds < judgement.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
+  const counts = formatFailureRates({ canary: worst.evidence.subject, stable: worst.evidence.reference });
+  return {
+    signal: worst.signal,
+    explanation: `${formatLoadRequest(request)} ${describeLoadFault(worst.signal, request, state)}: ${counts}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${judgement.rollbackOdds}`,
+  };
+};
+
+export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
+  const { load, judgement } = options;
+  const describeFailure = ({ request, response }: LoadResult): string | null => {
+    const plannedRequest = load.requests[request];
+    return plannedRequest === undefined ? 'an unknown request' : describeLoadResponseError(plannedRequest, response);
+  };
+  const [first] = round.results;
+  if (first === undefined) return { ...state, trouble: round.trouble ?? state.trouble };
+  // A round in which every generated request fails is discarded. The cause could be a hanging API server, and stable's
+  // failures would then count in the canary's favour.
+  if (round.results.every((result) => describeFailure(result) !== null))
+    return { ...state, trouble: `all requests fail: ${describeFailure(first)}` };
+  const results = round.results.filter(({ podAgeMs }) => podAgeMs >= judgement.ignoreFirstMs);
+  if (!results.some(({ arm }) => arm === 'canary')) return { ...state, trouble: null };
+  const requests = load.requests.map((request, index) => {
+    const requestResults = results.filter((result) => result.request === index);
+    return updateLoadRequestState(state.requests[index] ?? INITIAL_REQUEST_STATE, request, requestResults, options);
+  });
+  const isSuspect = computeLoadTestEvidenceScores(requests).some(
+    ({ index, signal, evidence, odds }) =>
+      odds >= HOLD_LIMITS.odds && evidence.subject.failures > (state.requests[index]?.[signal].subject.failures ?? 0),
+  );
+  const hasAnswered = results.some((result) => result.arm === 'canary' && describeFailure(result) === null);
+  return {
+    requests,
+    rounds: state.rounds + 1,
+    answeredAt: hasAnswered ? Math.max(round.at, state.answeredAt ?? 0) : state.answeredAt,
+    suspectUntil: isSuspect ? state.rounds + 1 + HOLD_LIMITS.rounds : state.suspectUntil,
+    trouble: null,
+    failure: state.failure ?? findLoadTestFailure(requests, options),
+  };
+};
+
+/** Sums one signal's counts over all generated requests of the plan, for each version. */
+export const sumLoadCounts = (
+  { requests }: LoadState,
+  signal: LoadSignal,
+): Readonly<Record<VersionRole, RequestCounts>> => ({
+  canary: requests.reduce((sum, request) => addRequestCounts(sum, request[signal].subject), ZERO_COUNTS),
+  stable: requests.reduce((sum, request) => addRequestCounts(sum, request[signal].reference), ZERO_COUNTS),
+});

@@ -1,0 +1,61 @@
+// Records both versions' responses by step, route and status, and computes the evidence for any subset of them.
+
+import type { Evidence, StepResponses } from '../../../base/model/metric.ts';
+import { addRouteCounts, type RouteCounts } from '../../../base/model/readings.ts';
+import type { RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import { ALL_TRAFFIC } from '../../../base/util/units.ts';
+import type { ReadingPair } from '../counting/alignment.ts';
+import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
+
+/** Only the latest steps are kept, because the state must fit into a ConfigMap however many steps the plan has. */
+const MAX_STORED_STEPS = 10;
+
+export const addStepResponses = (
+  { plan }: Rollout,
+  before: readonly StepResponses[],
+  pairs: readonly ReadingPair[],
+): readonly StepResponses[] => {
+  let steps = before;
+  for (const { step, subject, cautiousReference: reference, referenceRequests } of pairs) {
+    const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
+    if (reference === null || weight === 1) continue;
+    const existing = steps.find((entry) => entry.step === step);
+    const updated = {
+      step,
+      canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
+      stable: addRouteCounts([existing?.stable ?? {}, reference.counts]),
+      due: (existing?.due ?? 0) + (referenceRequests * weight) / (1 - weight),
+    };
+    const otherSteps = steps.filter((entry) => entry !== existing);
+    steps = [...otherSteps, updated].sort((a, b) => a.step - b.step).slice(-MAX_STORED_STEPS);
+  }
+  return steps;
+};
+
+export interface ResponseComparison {
+  readonly odds: number;
+  readonly canary: RequestCounts;
+  readonly stable: RequestCounts;
+}
+
+/**
+ * Runs the same sequential test as for the error rate (evidence.ts) on the counts that `selectCounts` picks for each
+ * version.
+ */
+export const compareResponseCounts = (
+  steps: readonly StepResponses[],
+  selectCounts: (counts: RouteCounts) => RequestCounts,
+  { phi, tolerance }: Pick<EvidenceSettings, 'phi' | 'tolerance'>,
+): ResponseComparison => {
+  const settings: EvidenceSettings = { steps: 1, tolerance, phi, ceiling: null, floor: null };
+  const evidence = steps.reduce<Evidence>(
+    (accumulated, { canary, stable }) =>
+      updateEvidence(
+        accumulated,
+        { step: 0, subject: selectCounts(canary), reference: selectCounts(stable), frozen: null },
+        settings,
+      ),
+    NO_EVIDENCE,
+  );
+  return { odds: computeEvidenceScore(evidence, settings), canary: evidence.subject, stable: evidence.reference };
+};

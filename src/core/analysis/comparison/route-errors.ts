@@ -1,0 +1,90 @@
+// Compares the error rate of each route, because the overall rate hides a broken route with little traffic.
+import type { RequestCounts, StepResponses } from '../../../base/model/metric.ts';
+import {
+  addRouteCounts,
+  FAILED_KEY,
+  getRouteCount,
+  listHttpRoutesInRequestCounts,
+  REQUESTS_KEY,
+  type RouteCounts,
+} from '../../../base/model/readings.ts';
+import type { MetricState } from '../../../base/model/rollout.ts';
+import { selectCountedResponses } from './counted-requests.ts';
+import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';
+import { compareResponseCounts, type ResponseComparison } from './responses.ts';
+import type { SignalEvidence } from './signal-evidence.ts';
+import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
+
+/** A route may fail this many times as often on the canary as on stable. */
+const ROUTE_TOLERANCE = 2;
+
+/** The error rates that the test for a broken route assumes. */
+const BROKEN_ROUTE_ERROR_RATES = { canary: 0.95, stable: 0.02 } as const;
+
+const computeBinomialLogLikelihood = ({ requests, failures }: RequestCounts, errorRate: number): number =>
+  Math.min(failures, requests) * Math.log(errorRate) + Math.max(0, requests - failures) * Math.log(1 - errorRate);
+
+/**
+ * Returns one step's log evidence that a route fails on the canary and works on stable. The usual test only asks how
+ * the failures are split, which says little at a high weight. This one also counts stable's successes. Against the
+ * pooled rate, the likelihood ratio is an evidence score for any error rate that both versions share.
+ */
+const scoreBrokenRoute = (canary: RequestCounts, stable: RequestCounts): number => {
+  if (canary.requests <= 0 || stable.requests <= 0) return 0;
+  const rates = BROKEN_ROUTE_ERROR_RATES;
+  const total = addRequestCounts(canary, stable);
+  const pooledRate = (rates.canary * canary.requests + rates.stable * stable.requests) / total.requests;
+  return (
+    computeBinomialLogLikelihood(canary, rates.canary) +
+    computeBinomialLogLikelihood(stable, rates.stable) -
+    computeBinomialLogLikelihood(total, pooledRate)
+  );
+};
+
+const countRouteRequests = (counts: RouteCounts, route: string): RequestCounts => ({
+  requests: getRouteCount(counts, REQUESTS_KEY, route),
+  failures: getRouteCount(counts, FAILED_KEY, route),
+});
+
+/** Formats a route's error rates, such as "on `/cart`: canary 90% (9/10), stable 0% (0/190)". */
+export const formatRouteErrorRates = (counts: MetricState['counts'], route: string): string =>
+  `on ${quoteRouteLabel(route)}: ${formatFailureRates(selectCountedResponses(counts, (each) => countRouteRequests(each, route)))}`;
+
+export interface RouteComparison extends ResponseComparison {
+  readonly route: string;
+}
+
+/**
+ * Finds the route with the most evidence of a regression. Its score is divided by the number of routes, to correct for
+ * multiple tests. Returns null if the canary served fewer than two routes.
+ */
+export const findWorstRoute = (steps: readonly StepResponses[], phi: number): RouteComparison | null => {
+  const routes = listHttpRoutesInRequestCounts(addRouteCounts(steps.map(({ canary }) => canary)));
+  const comparisons = routes.map((route) => {
+    const selectCounts = (counts: RouteCounts): RequestCounts => countRouteRequests(counts, route);
+    const comparison = compareResponseCounts(steps, selectCounts, { phi, tolerance: ROUTE_TOLERANCE });
+    const brokenLogOdds = steps.reduce(
+      (sum, { canary, stable }) => sum + scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / phi,
+      0,
+    );
+    const brokenOdds = Math.min(MAX_EVIDENCE_SCORE, Math.exp(brokenLogOdds));
+    return { ...comparison, odds: (comparison.odds + brokenOdds) / 2, route };
+  });
+  const [worst] = comparisons.sort((a, b) => b.odds - a.odds);
+  return worst === undefined || routes.length < 2 ? null : { ...worst, odds: worst.odds / routes.length };
+};
+
+export const findRouteErrorEvidence = (
+  { responses = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
+  phi: number,
+): SignalEvidence | null => {
+  const worst = findWorstRoute(responses, phi);
+  if (worst === null) return null;
+  return {
+    cause: 'per-route',
+    odds: worst.odds,
+    failures: worst.canary.failures,
+    text: `error rate ${formatRouteErrorRates(counts, worst.route)}`,
+    symptom: { signal: 'errors', countName: FAILED_KEY, route: worst.route },
+  };
+};

@@ -1,0 +1,347 @@
+// Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
+// a change from 21 ms to 24 ms can move every request across a bucket boundary.
+import type { LatencyProfiles, MetricState } from '../../../base/model/metric.ts';
+import type { LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import {
+  getRouteCount,
+  LATENCY_SUM_KEY,
+  listHistogramBoundsInCounts,
+  listHttpRoutesInRequestCounts,
+  REQUESTS_KEY,
+  type RouteCounts,
+  sumCountsOverHttpRoutes,
+  toSlowRequestCountKey,
+} from '../../../base/model/readings.ts';
+import { computeKlDivergence } from './evidence.ts';
+import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEYS } from './latency-profiles.ts';
+import { scorePoissonExcess } from './poisson.ts';
+
+/**
+ * A slowdown matters if latency is multiplied by at least `factor` and also rises by at least `ms` milliseconds. A
+ * slowdown by a factor of `gross` or more can fail the analysis before the pods have fully warmed up.
+ */
+export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;
+/** A slow latency tail only counts as a slowdown if it contains at least this share of the requests. */
+const MIN_TAIL_SHARE = 0.005;
+const MIN_SLOWDOWN_REQUESTS = 5;
+/**
+ * The thresholds at which a slowdown is statistically significant. `errors` is the number of standard errors for the
+ * mean latency. `tail` and `bound` are log-likelihood ratios, for the latency tail and for the user's `bound`.
+ */
+const SIGNIFICANCE_LIMITS = { errors: 3, tail: Math.log(1000), bound: Math.log(5) } as const;
+/**
+ * The minimum standard deviation of latency, as a share of the mean. A histogram hides the spread of requests that all
+ * fall into one bucket.
+ */
+const MIN_RELATIVE_SPREAD = 0.25;
+/** Without buckets the spread is unknown. It is assumed to equal the mean, as in an exponential distribution. */
+const SPREAD_WITHOUT_BUCKETS = 1;
+
+export type Slowdown =
+  /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
+  | { readonly kind: 'mean'; readonly route: string; readonly subject: number; readonly reference: number }
+  /** Too many requests exceed a latency bound that the other version's requests stay below. */
+  | { readonly kind: 'tail' };
+
+/**
+ * The state of a latency slowdown. A `warming` slowdown may come from cold pods, so it delays the next step but cannot
+ * cause a rollback. A `lasting` one can.
+ */
+export type SlowdownState =
+  | { readonly kind: 'none' }
+  | {
+      readonly kind: 'warming' | 'lasting';
+      readonly slowdown: Slowdown;
+      /** True if the pods had less than the default time to warm up. */
+      readonly isWarmUpCutShort?: boolean;
+    };
+
+/**
+ * Returns the milliseconds per histogram unit, or null if neither `unit` nor the metric name reveals the unit.
+ * https://prometheus.io/docs/practices/naming/
+ */
+export const getMsPerHistogramUnit = ({ unit, histogram }: LatencySpec): number | null => {
+  if (unit === 's' || unit === 'ms') return unit === 's' ? 1000 : 1;
+  if (/_(?:milliseconds|millis|ms)_bucket\b/.test(histogram)) return 1;
+  return /_(?:seconds|secs?|s)_bucket\b/.test(histogram) ? 1000 : null;
+};
+
+/** True for a latency metric without histogram buckets, of which only the means are compared. */
+export const hasOnlyMeanLatency = (spec: MetricSpec, { streams }: Pick<MetricState, 'streams'>): boolean =>
+  spec.kind === 'latency' && streams[0]?.bound === null;
+
+interface SlowdownThreshold {
+  readonly factor: number;
+  /** The minimum latency increase, in the histogram's unit. */
+  readonly minIncrease: number;
+  /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
+  readonly needsSignificance: boolean;
+  readonly repairedShares: RepairedShares;
+  /** The time that any repaired request may take, in the histogram's unit. */
+  readonly repairedLatency: number;
+  /** The log-likelihood ratio above which repairs no longer explain the slow requests. */
+  readonly minUnrepairedScore: number;
+}
+
+/** For each route that the canary repairs, the share of its requests that only stable fails. */
+type RepairedShares = ReadonlyMap<string, number>;
+const NO_REPAIRS: RepairedShares = new Map();
+
+interface MeanLatencyComparison {
+  readonly route: string;
+  readonly requests: number;
+  readonly subject: number;
+  readonly reference: number;
+  /** The variance of the difference between the two mean latencies. */
+  readonly variance: number;
+  /** The part of a higher mean that repaired requests can explain. */
+  readonly allowance?: number;
+}
+
+const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
+  const requests = getRouteCount(profile, REQUESTS_KEY, route);
+  const hasBuckets = getRouteCount(profile, VARIANCE_KEYS.sum, route) > 0;
+  const minSpread = hasBuckets ? MIN_RELATIVE_SPREAD : SPREAD_WITHOUT_BUCKETS;
+  const [subjectStats, referenceStats] = [(countName: string): string => countName, toReferenceVersionCountKey].map(
+    (toKey) => {
+      const getMean = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
+      return {
+        mean: getMean(LATENCY_SUM_KEY),
+        variance: Math.max(
+          getMean(VARIANCE_KEYS.squares) - getMean(VARIANCE_KEYS.sum) ** 2,
+          (minSpread * getMean(LATENCY_SUM_KEY)) ** 2,
+        ),
+      };
+    },
+  );
+  const [subjectVariance, referenceVariance] = [subjectStats?.variance ?? 0, referenceStats?.variance ?? 0];
+  const variance =
+    Math.max(subjectVariance, referenceVariance) / requests +
+    (referenceVariance * getRouteCount(profile, REFERENCE_VARIANCE_WEIGHT_KEY, route)) / requests ** 2;
+  return { route, requests, subject: subjectStats?.mean ?? 0, reference: referenceStats?.mean ?? 0, variance };
+};
+
+const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLatencyComparison => {
+  const requests = routes.reduce((sum, route) => sum + route.requests, 0);
+  const computeWeightedMean = (getValue: (route: MeanLatencyComparison) => number): number =>
+    routes.reduce((sum, route) => sum + (route.requests / requests) * getValue(route), 0);
+  const variance = computeWeightedMean((route) => (route.requests / requests) * route.variance);
+  return {
+    route: '',
+    requests,
+    subject: computeWeightedMean((route) => route.subject),
+    reference: computeWeightedMean((route) => route.reference),
+    allowance: computeWeightedMean((route) => route.allowance ?? 0),
+    variance,
+  };
+};
+
+const listRouteMeanLatencies = (profile: RouteCounts): readonly MeanLatencyComparison[] =>
+  listHttpRoutesInRequestCounts(profile)
+    .map((route) => compareRouteMeanLatency(profile, route))
+    .filter(({ requests }) => requests > 0);
+
+/** Returns the mean latency of both versions for the same mix of routes, or null if the profile has no requests. */
+export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison | null => {
+  const routes = listRouteMeanLatencies(profile);
+  return routes.length === 0 ? null : combineRouteLatencies(routes);
+};
+
+/** A request that stable failed may take a second on the canary, or this multiple of stable's mean if that is longer. */
+const MAX_REPAIRED_LATENCY = { ms: 1_000, factor: 10 } as const;
+/** If stable fails this share of a route, its mean there says nothing about how long a success takes. */
+const MIN_SHARE_OF_BROKEN_ROUTE = 0.5;
+
+/** Returns how much a route's mean may rise because the canary does the work for requests that stable fails. */
+const computeRepairAllowance = (
+  { route, reference }: MeanLatencyComparison,
+  { repairedShares, repairedLatency }: SlowdownThreshold,
+): number => (repairedShares.get(route) ?? 0) * Math.max(repairedLatency, MAX_REPAIRED_LATENCY.factor * reference);
+
+/** True if more requests exceed some bound than stable's slow ones and the repaired ones together. */
+const hasSlowedUnrepairedRequests = (
+  profile: RouteCounts,
+  { repairedShares, minUnrepairedScore }: SlowdownThreshold,
+): boolean =>
+  listReferenceLatencyBounds(profile).some((bound) => {
+    const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+    const allowed = 1.2 * countReferenceMisses(profile, bound, repairedShares) + 1;
+    return scorePoissonExcess(slowRequests, allowed) > minUnrepairedScore;
+  });
+
+const findMeanLatencySlowdown = (
+  profile: RouteCounts,
+  threshold: SlowdownThreshold,
+  byRoute: boolean,
+): Slowdown | null => {
+  const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, threshold);
+  const routes = listRouteMeanLatencies(profile)
+    .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
+    .map((route) => ({ ...route, allowance: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
+  const isSlower = ({ requests, subject, reference, variance, allowance = 0 }: MeanLatencyComparison): boolean => {
+    const minDifference = Math.max(minIncrease, (factor - 1) * reference);
+    const increase = subject - reference - allowance;
+    const lowerConfidenceBound = increase - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
+    return (
+      increase >= minDifference &&
+      (!needsSignificance || (requests >= MIN_SLOWDOWN_REQUESTS && lowerConfidenceBound >= minDifference / 2))
+    );
+  };
+  const slowRoutes = (byRoute ? routes : []).filter(isSlower);
+  const allRoutes = combineRouteLatencies(routes);
+  // If a single minor route is slow, that route is reported, even though it also raises the overall mean.
+  const isOneRoute = slowRoutes.length === 1 && 2 * (slowRoutes[0]?.requests ?? 0) < allRoutes.requests;
+  const comparison = !isOneRoute && routes.length > 0 && isSlower(allRoutes) ? allRoutes : slowRoutes[0];
+  return comparison === undefined
+    ? null
+    : { kind: 'mean', route: comparison.route, subject: comparison.subject, reference: comparison.reference };
+};
+
+const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
+  Object.keys(profile).flatMap((key) =>
+    key.startsWith(toReferenceVersionCountKey('>'))
+      ? [Number.parseFloat(key.slice(toReferenceVersionCountKey('>').length))]
+      : [],
+  );
+
+/**
+ * Detects a slower latency tail. The version under test must have more requests above some bound than the other version
+ * has above a much lower bound. A small shift across one bucket boundary cannot cause that.
+ */
+const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
+  const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const requests = sumCountsOverHttpRoutes(profile, REQUESTS_KEY);
+  const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests);
+  const isSlower = (bound: number): boolean => {
+    const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+    return listReferenceLatencyBounds(profile).some((lower) => {
+      const isApart = bound >= factor * lower && bound - lower >= minIncrease;
+      const expected = countReferenceMisses(profile, lower, repairedShares);
+      // The allowance is at most 2% of all requests, because long polls can make `expected` very large.
+      const allowed = expected + Math.min(expected / 2, requests / 50) + 1;
+      if (!isApart || slowRequests < minSlowRequests || slowRequests <= allowed) return false;
+      const logOdds = requests * computeKlDivergence(Math.min(1, slowRequests / requests), allowed / requests);
+      return !needsSignificance || logOdds >= SIGNIFICANCE_LIMITS.tail;
+    });
+  };
+  return listHistogramBoundsInCounts(profile).some(isSlower) ? { kind: 'tail' } : null;
+};
+
+/**
+ * Counts the requests that the other version did not serve successfully within a bound. Besides its slow requests,
+ * these are the ones that it fails and the version under test does not.
+ */
+const countReferenceMisses = (profile: RouteCounts, bound: number, repairedShares: RepairedShares): number => {
+  let misses = getRouteCount(profile, toReferenceVersionCountKey(toSlowRequestCountKey(bound)), '');
+  for (const [route, share] of repairedShares) misses += share * getRouteCount(profile, REQUESTS_KEY, route);
+  return misses;
+};
+
+const findSlowdownAboveBound = (
+  profile: RouteCounts,
+  bound: number,
+  { needsSignificance, repairedShares }: SlowdownThreshold,
+): Slowdown | null => {
+  const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+  const expected = countReferenceMisses(profile, bound, repairedShares);
+  const minScore = needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0;
+  return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > minScore ? { kind: 'tail' } : null;
+};
+
+const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShares): SlowdownThreshold => {
+  const ms = getMsPerHistogramUnit(spec);
+  const minIncrease = ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms;
+  const repairedLatency = ms === null ? 0 : MAX_REPAIRED_LATENCY.ms / ms;
+  return {
+    factor: RELEVANT_SLOWDOWN.factor,
+    minIncrease,
+    needsSignificance: true,
+    repairedShares,
+    repairedLatency,
+    minUnrepairedScore: SIGNIFICANCE_LIMITS.tail,
+  };
+};
+
+const findMeanOrTailSlowdown = (
+  spec: LatencySpec,
+  profile: RouteCounts,
+  threshold: SlowdownThreshold,
+): Slowdown | null => {
+  const byRoute = spec.signals?.off.includes('per-route') === false;
+  return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
+};
+
+/**
+ * True if the newest requests of the version under test look slower than the other version's. A mean of few requests
+ * need not be significant, because a warm-up that goes unnoticed would shorten the next release's.
+ */
+export const isSlowNow = (spec: LatencySpec, { recent }: LatencyProfiles): boolean => {
+  const threshold = buildSlowdownThreshold(spec, NO_REPAIRS);
+  const meanSlowdown = findMeanLatencySlowdown(recent, { ...threshold, needsSignificance: false }, false);
+  return (meanSlowdown ?? findMeanOrTailSlowdown(spec, recent, threshold)) !== null;
+};
+
+/**
+ * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds. The report shows it regardless
+ * of the evidence score.
+ */
+export const findReportableSlowdown = (spec: LatencySpec, { started }: LatencyProfiles): Slowdown | null =>
+  findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, NO_REPAIRS), false);
+
+export interface SlowdownContext {
+  /** The latency bounds that are analysed. */
+  readonly bounds: readonly (number | null)[];
+  /**
+   * True when the updated stable is tested. It runs the same image as the canary, so even a severe slowdown is put down
+   * to cold pods until the full warm-up time has passed.
+   */
+  readonly isSameImage: boolean;
+  /** True if a suspect metric has already delayed the next step for the maximum time. */
+  readonly isHeldLongEnough: boolean;
+  readonly repairedShares?: RepairedShares | undefined;
+}
+
+/** A pod is still warming up if its extra latency has fallen below this share of what it was at first. */
+const MAX_REMAINING_SHARE_WHILE_WARMING = 0.85;
+const MIN_REQUESTS_FOR_TREND = 30;
+
+/** True if pods that should be warm by now are about as slow as they were when they were cold. */
+const hasStayedAsSlow = (cold: RouteCounts, overdue: RouteCounts): boolean => {
+  const [first, later] = [compareMeanLatency(cold), compareMeanLatency(overdue)];
+  if (first === null || later === null || Math.min(first.requests, later.requests) < MIN_REQUESTS_FOR_TREND)
+    return false;
+  const computeExtraShare = ({ subject, reference }: MeanLatencyComparison): number => subject / reference - 1;
+  return computeExtraShare(later) >= MAX_REMAINING_SHARE_WHILE_WARMING * computeExtraShare(first);
+};
+
+export const classifySlowdown = (
+  spec: LatencySpec,
+  { recent, started, warm, cold = {}, overdue = {} }: LatencyProfiles,
+  { bounds, isSameImage, isHeldLongEnough, repairedShares = NO_REPAIRS }: SlowdownContext,
+): SlowdownState => {
+  const { bound } = spec;
+  const relevant = buildSlowdownThreshold(spec, repairedShares);
+  const findRelevantSlowdown = (profile: RouteCounts, threshold = relevant): Slowdown | null => {
+    const slowdownAboveBound = bound === null ? null : findSlowdownAboveBound(profile, bound, threshold);
+    const isOnlyUserBound = bound !== null && bounds.every((streamBound) => streamBound === bound);
+    return slowdownAboveBound ?? (isOnlyUserBound ? null : findMeanOrTailSlowdown(spec, profile, threshold));
+  };
+  const severeSlowdown =
+    isSameImage || findRelevantSlowdown(started) === null
+      ? null
+      : findMeanOrTailSlowdown(spec, started, { ...relevant, factor: RELEVANT_SLOWDOWN.gross });
+  const overdueSlowdown = hasStayedAsSlow(cold, overdue) ? findRelevantSlowdown(overdue) : null;
+  const lastingSlowdown = findRelevantSlowdown(warm) ?? severeSlowdown;
+  if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
+  if (overdueSlowdown !== null) return { kind: 'lasting', slowdown: overdueSlowdown, isWarmUpCutShort: true };
+  // The weight is also held while it is unclear whether repaired requests explain a slowdown.
+  const suspected = isHeldLongEnough ? relevant : { ...relevant, minUnrepairedScore: 0 };
+  const looksSlow = (profile: RouteCounts): boolean =>
+    findRelevantSlowdown(profile, { ...suspected, needsSignificance: false }) !== null;
+  const slowdown =
+    findRelevantSlowdown(recent, suspected) ?? (looksSlow(recent) ? findRelevantSlowdown(started, suspected) : null);
+  if (slowdown === null) return { kind: 'none' };
+  const wasFastWhenWarm = sumCountsOverHttpRoutes(warm, REQUESTS_KEY) >= 100 && !looksSlow(warm);
+  return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
+};

@@ -1,0 +1,222 @@
+// Detects requests that the canary never responds to. An app counts a request when it ends, so a hanging version shows
+// no failures, only fewer requests than its weight should send it. Traffic that bypasses the route also lowers the
+// canary's share, but only hanging requests are missing from the service's total.
+
+import type { StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import { REQUESTS_KEY } from '../../../base/model/readings.ts';
+import type { Doubt } from '../../../base/model/recheck.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Signals } from '../../../base/model/signals.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { formatCount, formatRatio } from '../../../base/util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { findExplainingRecheck } from '../recheck/doubt.ts';
+import { countAllRequests } from '../recheck/symptom.ts';
+import { scorePoissonShortfall } from './poisson.ts';
+import type { SignalEvidence } from './signal-evidence.ts';
+import { getMetricCalibration } from './verdict.ts';
+
+/** An idle canary is only suspicious once it should have served at least this many requests. */
+const MIN_EXPECTED_REQUESTS = 20;
+/**
+ * A canary without user requests is reported after this share of the step's interval, or after `noDataMs` if that is
+ * shorter. The wait gives a router time to apply a confirmed weight, and clients time to open new connections.
+ */
+const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
+
+interface WeightedStepTraffic extends StepTraffic {
+  readonly weight: number;
+}
+
+const attachStepWeights = (steps: readonly StepTraffic[], plan: Pick<Plan, 'steps'>): readonly WeightedStepTraffic[] =>
+  steps.map((traffic) => ({ ...traffic, weight: (plan.steps[traffic.step]?.weight ?? 0) / ALL_TRAFFIC }));
+
+const sumOverSteps = (
+  steps: readonly WeightedStepTraffic[],
+  getValue: (step: WeightedStepTraffic, index: number) => number,
+): number => steps.reduce((sum, step, index) => sum + getValue(step, index), 0);
+
+const estimateExpectedCanaryRequests = ({ stable, weight }: WeightedStepTraffic): number =>
+  (stable * weight) / (1 - weight);
+
+/** Returns the requests that the canary served, and the number that its weights should have sent it. */
+export const countServedAndExpectedRequests = (
+  traffic: TrafficCounts,
+  plan: Pick<Plan, 'steps'>,
+): { readonly answered: number; readonly due: number } => {
+  const steps = attachStepWeights(traffic.steps, plan);
+  return {
+    answered: sumOverSteps(steps, ({ canary }) => canary),
+    due: sumOverSteps(steps, estimateExpectedCanaryRequests),
+  };
+};
+
+export interface CanaryIdlePeriod {
+  readonly ms: Ms;
+  readonly due: number;
+  /** True if the canary served user requests before this idle period. */
+  readonly hasAnswered: boolean;
+}
+
+/**
+ * Finds a period in which stable serves users and the canary does not. Returns null if the canary serves users, or if
+ * too few requests were expected to be sure.
+ */
+export const findCanaryIdlePeriod = (
+  traffic: TrafficCounts,
+  plan: Pick<Plan, 'steps' | 'timings'>,
+  { probes }: Signals,
+): CanaryIdlePeriod | null => {
+  const { silence, steps } = traffic;
+  const { answered, due: totalExpected } = countServedAndExpectedRequests(traffic, plan);
+  const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
+  const due = silence.due * (hasAnswered ? Math.min(1, answered / Math.max(1, totalExpected - silence.due)) : 1);
+  // The expected number of health probes was subtracted from the canary's requests. If the app does not count its
+  // probes, that removed this many user requests instead, which can make the canary look idle.
+  const subtractedProbes = probes.reduce(
+    (sum, { everyMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / everyMs),
+    0,
+  );
+  const interval = plan.steps[steps.at(-1)?.step ?? 0]?.intervalMs ?? 0;
+  const isLong = silence.ms >= Math.min(MIN_IDLE_SHARE_OF_INTERVAL * interval, plan.timings.noDataMs);
+  return isLong && due >= MIN_EXPECTED_REQUESTS + 2 * subtractedProbes ? { ms: silence.ms, due, hasAnswered } : null;
+};
+
+/**
+ * True if the canary's requests are counted completely, and follow its weight. Counter drops, unmonitored periods and
+ * `ignore-first` leave served requests uncounted. With `sticky`, the canary's share lags behind its weight.
+ */
+const areRequestCountsReliable = ({ plan, unwatched }: Rollout, { isPartial }: MetricState): boolean =>
+  isPartial !== true &&
+  unwatched.length === 0 &&
+  plan.judgement.ignoreFirstMs === 0 &&
+  plan.target.sticky === undefined;
+
+/** With this many expected canary requests, the routed share has a standard error of about 5%. */
+const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;
+
+/** Returns the share of the service's requests that followed the weight, or null if it cannot be measured yet. */
+export const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
+  if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
+  if (hasStickySessions(rollout.plan.target)) return null;
+  const steps = attachStepWeights(metric.traffic.steps, rollout.plan);
+  const expected = sumOverSteps(steps, ({ canary, stable, weight }) => weight * (canary + stable));
+  if (expected < MIN_REQUESTS_FOR_ROUTED_SHARE) return null;
+  return Number(Math.min(1, sumOverSteps(steps, ({ canary }) => canary) / expected).toFixed(2));
+};
+
+/** A healthy canary may serve this share of its expected requests, because scrapes and weights are not exact. */
+const MIN_HEALTHY_RESPONSE_RATE = 0.85;
+const MIN_LOG_ODDS_OF_SHORTFALL = Math.log(100);
+const MAX_LOG_ODDS = 27;
+/** With this log-likelihood ratio, the requests that the canary lacks count as having bypassed the route. */
+const MIN_LOG_ODDS_OF_BYPASS = Math.log(20);
+/** A smaller fall of the service's total could be a drift of the traffic. The test then waits for a higher weight. */
+const MIN_MISSING_SHARE = 0.06;
+/** The test also waits for a higher weight if the current one yields too little evidence to be worth holding. */
+const MIN_LOG_ODDS_PER_MINUTE = 3;
+
+/** The responses of both versions in a period, and the requests that they would be if the canary's shortfall hangs. */
+interface ServiceTotal {
+  readonly ms: Ms;
+  readonly responses: number;
+  readonly requests: number;
+}
+
+/**
+ * Returns the log-likelihood ratio that the requests which the canary lacks are missing from the service's total. The
+ * null hypothesis is a constant rate of responses. Under the alternative, the rate of requests is constant instead.
+ */
+const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number => {
+  const getResponseRate = ({ responses, requests }: ServiceTotal): number => responses / requests;
+  const activePeriods = periods.filter(({ responses }) => responses > 0);
+  const totalMs = activePeriods.reduce((sum, { ms }) => sum + ms, 0);
+  const meanRate = activePeriods.reduce((sum, period) => sum + period.ms * getResponseRate(period), 0) / totalMs;
+  return activePeriods.reduce(
+    (sum, period) => sum + period.responses * Math.log(getResponseRate(period) / meanRate),
+    0,
+  );
+};
+
+/**
+ * Direct scrapes see a new pod before its first probes, so up to two of its users are subtracted for each probe, and
+ * for Prometheus's scrape. With little traffic, that alone would look like a shortfall.
+ */
+const countUsersMistakenForProbes = ({ plan, step }: Rollout, { name }: MetricState): number => {
+  const spec = plan.metrics.find((metric) => metric.name === name);
+  const signals = spec?.kind === 'counted' ? spec.signals : undefined;
+  if (signals === undefined || (signals.direct === undefined && signals.scrapes !== 'maybe')) return 0;
+  return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
+};
+
+/** Returns the evidence that some of the canary's requests get no response, or null if it serves its share. */
+export const findUnansweredEvidence = (
+  rollout: Rollout,
+  metric: MetricState,
+): (SignalEvidence & { readonly symptom: Doubt }) | null => {
+  const { plan } = rollout;
+  if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
+  const routedShare = plan.profile?.routedShare ?? 1;
+  // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
+  const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
+  const steps = attachStepWeights(metric.traffic.steps, plan)
+    .filter(({ step }) => (rollout.steps[step]?.startedAt ?? 0) >= (recheck?.since ?? 0))
+    .map((step) => ({ ...step, weight: step.weight * routedShare }));
+  const answered = sumOverSteps(steps, ({ canary }) => canary);
+  const due = sumOverSteps(steps, estimateExpectedCanaryRequests);
+  const maxAnswered = answered + countUsersMistakenForProbes(rollout, metric);
+  if (scorePoissonShortfall(maxAnswered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
+
+  const { traffic: history } = getMetricCalibration(plan.judgement, metric.name);
+  const withoutCanary =
+    recheck?.baseline == null
+      ? history
+      : { requests: countAllRequests(recheck.baseline.counts), ms: recheck.baseline.ms };
+  const totals = steps.map((step): ServiceTotal => {
+    const { ms, canary, stable } = step;
+    return {
+      ms,
+      responses: canary + stable,
+      requests: Math.max(canary, estimateExpectedCanaryRequests(step)) + stable,
+    };
+  });
+  const latest = totals.at(-1);
+  // Without a shortfall at the current weight, a recheck has nothing to observe.
+  if (latest === undefined || latest.responses === 0 || latest.requests === latest.responses) return null;
+  if (withoutCanary !== undefined) totals.push({ ...withoutCanary, responses: withoutCanary.requests });
+  const dispersion = history?.dispersion ?? 1;
+  const totalLogOdds = scoreRequestsMissingFromTotal(totals) / dispersion;
+  // With a route's own cookie, every canary has a shortfall, and a recheck would end its sessions. Only a fall of the
+  // total counts then.
+  const isShortfallExpected = hasStickySessions(plan.target);
+  // If the last release measured how many requests bypass the route, a further shortfall is evidence in itself.
+  const isRoutedShareKnown = plan.profile?.routedShare !== undefined && recheck === undefined && !isShortfallExpected;
+  const logOdds = totalLogOdds + (isRoutedShareKnown ? MIN_LOG_ODDS_OF_SHORTFALL : 0);
+  const requestsPerMinute = (60_000 * latest.requests) / latest.ms;
+  const missingShare = (rollout.traffic.wanted.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
+  const logOddsPerMinute =
+    scorePoissonShortfall((1 - missingShare) * requestsPerMinute, requestsPerMinute) / dispersion;
+  if (missingShare < MIN_MISSING_SHARE || logOddsPerMinute < MIN_LOG_ODDS_PER_MINUTE) return null;
+  // A scrape that spans two weights is split as if no request bypassed the route, which understates the total at the
+  // higher weight. A recheck needs that total, so the finding only holds the weight until a whole scrape has shown it.
+  const isTotalMeasured = steps.at(-1)?.step === rollout.steps.length - 1 && latest.ms >= plan.timings.counterMs;
+  const cause =
+    totalLogOdds < MIN_LOG_ODDS_OF_BYPASS
+      ? 'The others may get no response'
+      : `The service's total fell too, so about ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`;
+  return {
+    cause: 'unanswered',
+    odds: Math.exp(Math.min(isTotalMeasured ? MAX_LOG_ODDS : 0, logOdds)),
+    needsMoreTime: rollout.phase === 'progressing' && !isShortfallExpected && logOdds > -MIN_LOG_ODDS_OF_BYPASS,
+    failures: due - answered,
+    text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
+    symptom: {
+      signal: 'unanswered',
+      countName: REQUESTS_KEY,
+      route: null,
+      degraded: latest.responses / latest.ms,
+      healthy: latest.requests / latest.ms,
+    },
+  };
+};

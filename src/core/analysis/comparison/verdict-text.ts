@@ -1,0 +1,464 @@
+import type { CountsByVersion, Evidence, EvidenceStart } from '../../../base/model/metric.ts';
+import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../../base/model/rollout.ts';
+import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../../../base/util/format.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
+import type { SymptomAssessment } from '../recheck/doubt.ts';
+import { withLearnedDispersion } from '../service/dispersion-learning.ts';
+import { estimateReferenceDispersion } from '../service/overdispersion.ts';
+import { formatVersionName, getOtherVersion } from '../versions.ts';
+import { describePartOfStep, selectShownCounts } from './counted-requests.ts';
+import {
+  computeEvidenceScore,
+  computeFailureRatio,
+  computeZeroFailureUpperBound,
+  findRiskRatioUpperBound,
+  findStepWithStrongestEvidence,
+  NO_EVIDENCE,
+  updateEvidence,
+} from './evidence.ts';
+import type { AnalysisContext, ScoredMetric } from './scored-metric.ts';
+import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency, RELEVANT_SLOWDOWN } from './slowdown.ts';
+
+const CAPITALISED_VERSION_NAMES: Readonly<Record<VersionRole, string>> = { canary: 'The canary', stable: 'Stable' };
+
+/** Formats an evidence score, such as `5.5`, `31`, `1,200` or `over a million`. */
+export const formatEvidenceScore = (odds: number): string => {
+  if (odds >= 1e6) return 'over a million';
+  return odds >= 10 ? formatCount(odds) : String(Number(odds.toPrecision(2)));
+};
+
+/** Returns the noun for the bad events that a metric counts, for use in messages. */
+const getFailuresOrSlowRequestsLabel = ({ spec }: ScoredMetric): string =>
+  spec.kind === 'latency' ? 'slow requests' : 'failures';
+
+const formatFailureRate = ({ requests, failures }: RequestCounts): string =>
+  requests === 0 ? 'without requests' : formatRate(failures, requests);
+
+/** Formats both versions' failure rates, such as `canary 2.7% (4/150), stable 0% (0/3,238)`. */
+export const formatFailureRates = ({ canary, stable }: CountsByVersion): string =>
+  `canary ${formatFailureRate(canary)}, stable ${formatFailureRate(stable)}`;
+
+export const OTHER_BUCKETS_NOTE = 'the new version has other histogram buckets, so its rate is a lower bound';
+
+/**
+ * Formats both versions' rates, such as `canary 2.4% (3/125), stable 0.08% (2/2,375) since step 1`. For a latency, the
+ * bound is added, such as `slower than 250 ms`.
+ */
+const formatRateComparison = (
+  { spec, state }: ScoredMetric,
+  stream: EvidenceStream,
+  start: EvidenceStart | null,
+  context: AnalysisContext,
+): string => {
+  const { counts, period } = selectShownCounts(stream, start, context);
+  const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
+  const boundText = stream.bound === null ? '' : ` slower than ${formatNumber(stream.bound, unit)}`;
+  const bucketsNote = state.hasOtherBuckets ? ` (${OTHER_BUCKETS_NOTE})` : '';
+  const stepPeriod = context.subject === 'canary' ? describePartOfStep(counts, state.step, context.step ?? 0) : '';
+  return `${formatFailureRates(counts)}${boundText}${period || stepPeriod}${bucketsNote}`;
+};
+
+/**
+ * Describes the failure rates behind the evidence. If the regression began in a later step, they are counted from that
+ * step.
+ */
+const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext): string => {
+  const { strongestStream, strongestSignal } = metric;
+  if (strongestSignal !== null) return strongestSignal.text;
+  if (metric.isMeanStrongest) return `mean latency${formatMeanLatencies(metric, context)}`;
+  const start = findStepWithStrongestEvidence(
+    strongestStream.evidence,
+    context.steps,
+    isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference',
+  );
+  return formatRateComparison(metric, strongestStream, start, context);
+};
+
+const describeVersionUnderTest = ({ subject }: AnalysisContext): string =>
+  subject === 'canary' ? 'the new version' : 'the updated stable';
+
+/**
+ * Returns a text such as `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio, as
+ * docs/concepts/canary-analysis.md explains.
+ */
+const describeEvidenceScore = (
+  metric: ScoredMetric,
+  odds: number,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): string => {
+  const { tolerance } = metric.calibration;
+  const toleranceNote =
+    tolerance < 1.15
+      ? ''
+      : ` for more than ${Number(tolerance.toPrecision(2))}x ${formatVersionName(getOtherVersion(context.subject))}'s rate`;
+  const qualifier = isEvidenceMainlyFromCeiling(metric)
+    ? ` for exceeding the ceiling of ${formatCeiling(metric)}`
+    : toleranceNote;
+  return `Evidence score ${formatEvidenceScore(odds)}${qualifier}${otherMetricCount === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${context.judgement.rollbackOdds}`;
+};
+
+/** True if the evidence score would be less than half as high without the ceiling test. */
+const isEvidenceMainlyFromCeiling = ({ settings, strongestStream }: ScoredMetric): boolean =>
+  settings.ceiling !== null &&
+  computeEvidenceScore(strongestStream.evidence, { ...settings, ceiling: null }) <
+    computeEvidenceScore(strongestStream.evidence, settings) / 2;
+
+const formatCeiling = ({ spec }: ScoredMetric): string => {
+  const ceiling = formatRatio(spec.ceiling ?? 1);
+  if (spec.slo === null) return ceiling;
+  const objective = `${Number((spec.slo.objective * 100).toPrecision(6))}%`;
+  return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
+};
+
+const describeFailureBurstAllowance = (metric: ScoredMetric): string => {
+  const { calibration, strongestStream } = metric;
+  const { phi } = withLearnedDispersion(calibration, strongestStream);
+  const size = Number(phi.toPrecision(2));
+  if (phi < 1.05) return '';
+  return strongestStream.clumps !== undefined &&
+    estimateReferenceDispersion(strongestStream.clumps, calibration).phi < phi
+    ? `. The score allows for possible bursts of ${size} ${getFailuresOrSlowRequestsLabel(metric)}`
+    : `. The score allows for bursts of about ${size} ${getFailuresOrSlowRequestsLabel(metric)}`;
+};
+
+const isDryRunMetric = ({ spec }: ScoredMetric, { judgement }: AnalysisContext): boolean =>
+  spec.dryRun || judgement.mode === 'dry-run';
+
+const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): string =>
+  isDryRunMetric(metric, context) ? 'The weight would be held' : 'The weight is held';
+
+/** Quotes a route and replaces unsafe characters, because it comes from an untrusted metric label. */
+export const quoteRouteLabel = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
+
+const findMeanSlowdown = ({ slowdown }: ScoredMetric) =>
+  slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
+
+/** Formats the means of the slow route, or else the recent means of all routes: " on `/cart`: canary 80 ms, stable 40 ms". */
+const formatMeanLatencies = (metric: ScoredMetric, { subject }: AnalysisContext): string => {
+  const { spec, state } = metric;
+  const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latency?.recent ?? {});
+  if (spec.kind !== 'latency' || means === null) return ': not measured yet';
+  const ms = getMsPerHistogramUnit(spec);
+  const formatLatency = (value: number): string =>
+    ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
+  const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
+  const [canary, stable] = subject === 'canary' ? [means.subject, means.reference] : [means.reference, means.subject];
+  return `${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
+};
+
+/** Returns a sentence to append to the rates of slow requests, if the mean is also higher. */
+const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): string =>
+  metric.isMeanStrongest || findMeanSlowdown(metric) === null
+    ? ''
+    : `. Mean latency${formatMeanLatencies(metric, context)}`;
+
+const describeShortWarmUp = ({ slowdown }: ScoredMetric): string =>
+  slowdown?.kind === 'lasting' && slowdown.isWarmUpCutShort === true
+    ? '. The pods had twice the warm-up time that the last release needed. If this version needs more, set `ignore-first`'
+    : '';
+
+// --- Verdicts ---------------------------------------------------------------------
+
+export const buildFailedVerdict = (
+  metric: ScoredMetric,
+  odds: number,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): MetricVerdict => {
+  const { strongestSignal: signal } = metric;
+  const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}`;
+  if (signal !== null)
+    return { kind: 'failed', odds, explanation: finding, cause: signal.cause, ...pickDoubt(signal.assessment) };
+  const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}${describeShortWarmUp(metric)}`;
+  return { kind: 'failed', odds, explanation, ...pickDoubt(metric.assessment) };
+};
+
+const pickDoubt = (assessment: SymptomAssessment): Pick<MetricVerdict, 'doubt'> =>
+  assessment.kind === 'doubtful' ? { doubt: assessment.doubt } : {};
+
+export const buildObviousFailureVerdict = (
+  metric: ScoredMetric,
+  start: EvidenceStart,
+  context: AnalysisContext,
+): MetricVerdict => ({
+  kind: 'failed',
+  odds: metric.odds,
+  explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
+  ...pickDoubt(metric.assessment),
+});
+
+/** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
+export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
+
+/**
+ * Returns a sentence to append if all failures were on one of several canary pods. The cause may then be that pod or
+ * its node, and not the new version.
+ */
+const describeSinglePodFailures = (metric: ScoredMetric, { subject, canaryPods }: AnalysisContext): string => {
+  if (subject !== 'canary' || canaryPods <= 1) return '';
+  const [pod, ...otherPods] = Object.keys(metric.state.failuresByPod);
+  if (pod === undefined || otherPods.length > 0 || !POD_NAME_PATTERN.test(pod)) return '';
+  return `. All ${getFailuresOrSlowRequestsLabel(metric)} were on ${pod}, one of ${canaryPods} pods`;
+};
+
+export const buildHeldVerdict = (
+  metric: ScoredMetric,
+  odds: number,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): MetricVerdict => {
+  if (metric.slowdown?.kind === 'warming') {
+    const waitText = `The pods may still be warming up. ${describeWeightHold(metric, context)} until they get faster or the warm-up ends`;
+    return {
+      kind: 'held',
+      odds,
+      explanation: `${describeRegressionRates(metric, context)}${describeMeanLatency(metric, context)}. ${waitText}`,
+    };
+  }
+  const { rollbackOdds, minFailures } = context.judgement;
+  const holdReason =
+    odds < rollbackOdds || (metric.strongestSignal ?? metric).assessment.kind === 'unmeasured'
+      ? `${describeWeightHold(metric, context)} while the evidence is inconclusive`
+      : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
+  // Possible hangs hold the weight on their own evidence, while the combined score is still low.
+  if (metric.strongestSignal !== null && odds < context.judgement.holdOdds)
+    return { kind: 'held', odds, explanation: `${metric.strongestSignal.text}. ${holdReason}` };
+  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeFailureBurstAllowance(metric)}. ${holdReason}`;
+  return { kind: 'held', odds, explanation };
+};
+
+export const buildBothUnhealthyVerdict = (
+  metric: ScoredMetric,
+  sharedStream: EvidenceStream,
+  context: AnalysisContext,
+): MetricVerdict => {
+  const explanation = `${describeCeilingBreach(metric, sharedStream, context)}. ${describeWeightHold(metric, context)}`;
+  return { kind: 'held', odds: metric.odds, explanation };
+};
+
+const describeCeilingBreach = (
+  metric: ScoredMetric,
+  sharedStream: EvidenceStream,
+  context: AnalysisContext,
+): string => {
+  const start = findStepWithStrongestEvidence(sharedStream.evidence, context.steps, 'ceiling');
+  const { requests, failures } = selectShownCounts(sharedStream, start, context).counts[
+    getOtherVersion(context.subject)
+  ];
+  const conclusion =
+    failures > (metric.spec.ceiling ?? 1) * requests
+      ? `Both exceed the ceiling of ${formatCeiling(metric)}, so ${describeVersionUnderTest(context)} is not the likely cause`
+      : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(getOtherVersion(context.subject))}`;
+  return `${formatRateComparison(metric, sharedStream, start, context)}. ${conclusion}`;
+};
+
+/**
+ * Builds the verdict of a metric that neither fails nor delays the next step. The metric passes, or is pending for lack
+ * of data.
+ */
+export const buildPassOrPendingVerdict = (
+  metric: ScoredMetric,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): MetricVerdict => {
+  const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.mostInformativeStream.evidence }, context);
+  if (shortageVerdict !== null) return shortageVerdict;
+  const isSuspect = metric.odds >= context.judgement.holdOdds;
+  const isMeanOnly = hasOnlyMeanLatency(metric.spec, metric.state);
+  const ratesText =
+    isSuspect || isMeanOnly
+      ? describeRegressionRates(metric, context)
+      : formatRateComparison(metric, metric.mostInformativeStream, null, context);
+  const missingEvidence = context.isLast ? describeMissingRequiredEvidence(metric, context) : null;
+  if (missingEvidence !== null) return { kind: 'pending', odds: null, explanation: `${ratesText}. ${missingEvidence}` };
+  if (metric.sharedCeilingStream !== null && !isSuspect)
+    return {
+      kind: 'pass',
+      odds: metric.odds,
+      explanation: describeCeilingBreach(metric, metric.sharedCeilingStream, context),
+    };
+  const conclusion = isSuspect
+    ? `. ${describeEvidenceScore(metric, metric.odds, 0, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
+    : `. ${describePassConfidence(metric, context)}`;
+  return { kind: 'pass', odds: metric.odds, explanation: `${ratesText}${conclusion}` };
+};
+
+/** Explains why a suspect metric does not delay the next step. */
+const explainWhyWeightIsNotHeld = (otherMetricCount: number, { isHeldLongEnough }: AnalysisContext): string => {
+  if (isHeldLongEnough) return 'The maximum hold time has elapsed';
+  return `Combined with the other ${otherMetricCount === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
+};
+
+/** Describes the evidence that `require-evidence` still needs, or returns null if it is satisfied. */
+const describeMissingRequiredEvidence = (
+  metric: ScoredMetric,
+  { judgement, subject }: AnalysisContext,
+): string | null => {
+  const { requireEvidence } = judgement;
+  if (requireEvidence === null || metric.spec.dryRun || subject === 'stable') return null;
+  // `require-evidence` limits a rate of slow requests, which a metric without buckets does not have.
+  if (hasOnlyMeanLatency(metric.spec, metric.state)) return null;
+  const { evidence } = metric.mostInformativeStream;
+  const { floor } = metric.spec;
+  const bound = findRiskRatioUpperBound(evidence);
+  if (bound !== null && bound <= requireEvidence) return null;
+  const hasNoFailures = evidence.subject.failures === 0;
+  // Without any failures, the ratio to stable's rate cannot be bounded, but the rate can be shown to be below the
+  // `floor`.
+  if (
+    hasNoFailures &&
+    floor !== null &&
+    computeZeroFailureUpperBound(
+      evidence,
+      withLearnedDispersion(metric.calibration, metric.mostInformativeStream).phi,
+    ) <= floor
+  )
+    return null;
+  const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
+  const hint = bound === null && hasNoFailures && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
+  return `${boundText}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
+};
+
+const describeTooFewFailures = (metric: ScoredMetric): string =>
+  `Too few ${getFailuresOrSlowRequestsLabel(metric)} for a confidence bound`;
+
+const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
+  `Less than ${bound}x ${formatVersionName(getOtherVersion(subject))}'s rate (95% confidence)`;
+
+/** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
+const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext): string => {
+  const { mostInformativeStream, calibration, spec, settings, strongestStream } = metric;
+  const { subject, judgement } = context;
+  const { evidence } = mostInformativeStream;
+  if (metric.assessment.kind === 'explained') return 'The service had as many without the canary';
+  const hasEvidence = computeEvidenceScore(strongestStream.evidence, settings) >= judgement.holdOdds;
+  if (hasEvidence && metric.assessment.kind === 'too-small' && metric.slowdown?.kind !== 'none')
+    return "The service's total has not risen enough to blame the new version";
+  const repairNote = metric.repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
+  if (hasOnlyMeanLatency(spec, metric.state) || (metric.slowdown?.kind === 'none' && hasEvidence))
+    return spec.kind === 'latency' && spec.bound !== null
+      ? 'Requests no longer exceed `bound` more often'
+      : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms${repairNote}`;
+  const isBelowFloor =
+    settings.floor !== null &&
+    computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
+  if (isBelowFloor)
+    return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
+  if (metric.state.hasOtherBuckets) return 'No slowdown was found';
+  const { counts } = selectShownCounts(mostInformativeStream, null, context);
+  const shown = { subject: counts[subject], reference: counts[getOtherVersion(subject)] };
+  if (shown.subject.failures === 0) {
+    const maxRate = computeZeroFailureUpperBound(
+      evidence,
+      withLearnedDispersion(calibration, mostInformativeStream).phi,
+    );
+    if (!isInformativeUpperBound(maxRate, shown.reference)) return NO_USEFUL_BOUND_TEXT;
+    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(maxRate)} (95% confidence)`;
+  }
+  if (isClearlyBetterThanOtherVersion(shown))
+    return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
+  // The evidence may overstate the other version's failures, so the bound must also hold for the counted requests.
+  const { phi } = withLearnedDispersion(calibration, mostInformativeStream);
+  const countedEvidence = updateEvidence(NO_EVIDENCE, { ...shown, step: 0, frozen: null }, { ...settings, phi });
+  const bound = Math.max(...[evidence, countedEvidence].map((each) => findRiskRatioUpperBound(each) ?? Infinity));
+  if (bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
+  return isInformativeUpperBound(bound * computeFailureRatio(shown.reference), shown.reference)
+    ? formatConfidenceBound(bound, subject)
+    : NO_USEFUL_BOUND_TEXT;
+};
+
+const NO_USEFUL_BOUND_TEXT = 'Too few requests to rule out a regression';
+/** A higher bound, such as "less than 50x stable's rate", reads like a finding and rules out almost nothing. */
+const MAX_REPORTED_RISK_RATIO = 10;
+
+/** True if an upper bound on the failure rate is closer to the other version's rate than to a total failure. */
+const isInformativeUpperBound = (maxRate: number, reference: RequestCounts): boolean =>
+  maxRate < (computeFailureRatio(reference) + 1) / 2;
+
+/**
+ * True if the other version fails at least twice as often as the version under test, with enough failures to rule out
+ * chance.
+ */
+const isClearlyBetterThanOtherVersion = ({ subject, reference }: Pick<Evidence, 'subject' | 'reference'>): boolean =>
+  reference.failures >= 20 &&
+  subject.requests > 0 &&
+  (2 * subject.failures) / subject.requests <= reference.failures / reference.requests &&
+  (subject.requests * reference.failures) / reference.requests >= 10;
+
+interface RequestCountInput {
+  readonly spec: Pick<MetricSpec, 'kind'>;
+  readonly state: Pick<MetricState, 'step' | 'streams'>;
+  readonly evidence: Evidence;
+  readonly isQuiet?: boolean;
+}
+
+interface StepContext {
+  readonly judgement: PlannedAnalysis;
+  readonly subject: VersionRole;
+  readonly step?: number;
+  readonly isLast: boolean;
+}
+
+const buildPendingVerdict = (explanation: string): MetricVerdict => ({ kind: 'pending', odds: null, explanation });
+
+/**
+ * Describes the shortage if a step has fewer than `min-requests` requests that could be compared with the other
+ * version. Returns null if it has enough.
+ */
+const describeMissingStepRequests = (
+  { state, evidence }: RequestCountInput,
+  { subject, judgement, step }: StepContext,
+): string | null => {
+  const { minRequests, ignoreFirstMs } = judgement;
+  const reference = formatVersionName(subject === 'canary' ? 'stable' : 'canary');
+  const stepRequests = state.step[subject].requests;
+  const describeShortage = (count: number): string =>
+    `${formatVersionName(subject)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
+  if (stepRequests < minRequests) return describeShortage(stepRequests);
+  if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
+  const current = step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.step === step);
+  const analysedRequests = current?.subject.requests ?? 0;
+  if (analysedRequests >= minRequests) return null;
+  if (ignoreFirstMs > 0)
+    return `${describeShortage(analysedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
+  const countText = analysedRequests === 0 ? 'none' : `only ${formatCount(analysedRequests)}`;
+  return `${countText} of the ${formatCount(stepRequests)} requests that ${formatVersionName(subject)} had in this step could be compared with ${reference} yet`;
+};
+
+/**
+ * A canary whose failure ratio is this high does not pass, even if there are too few requests to justify a rollback.
+ */
+const TOTAL_FAILURE_RATIO = 0.9;
+
+const describeMissingRolloutRequests = (
+  { spec, state, evidence }: RequestCountInput,
+  { judgement: { minRequests } }: StepContext,
+): string | null => {
+  const { subject, reference } = evidence;
+  if (subject.requests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
+    return state.step.stable.requests > 0 ? 'only stable had user requests' : 'neither version had a user request';
+  if (subject.requests < minRequests || reference.requests === 0)
+    return `only ${formatCount(subject.requests)} canary requests could be compared with stable in the whole rollout, and the analysis needs ${formatCount(minRequests)}`;
+  const failsAll =
+    subject.failures >= TOTAL_FAILURE_RATIO * subject.requests && 2 * reference.failures < reference.requests;
+  return spec.kind === 'counted' && failsAll
+    ? `canary ${formatFailureRate(state.streams[0]?.total.canary ?? subject)}, but stable had too few requests for a comparison`
+    : null;
+};
+
+/** Returns the verdict for a step without enough requests, or null if it has enough. */
+const checkMinRequests = (input: RequestCountInput, step: StepContext): MetricVerdict | null => {
+  const stepShortage = describeMissingStepRequests(input, step);
+  if (stepShortage === null) return null;
+  if (input.isQuiet !== true) return buildPendingVerdict(stepShortage);
+  if (step.isLast) {
+    const rolloutShortage = describeMissingRolloutRequests(input, step);
+    return rolloutShortage === null ? null : buildPendingVerdict(rolloutShortage);
+  }
+  const stepRequests = formatCount(input.state.step.canary.requests);
+  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(step.judgement.minRequests)}`;
+  return { kind: 'ignored', odds: null, explanation };
+};

@@ -1,0 +1,355 @@
+import type { Evidence } from '../../../base/model/metric.ts';
+import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
+import { LATENCY_SUM_KEY } from '../../../base/model/readings.ts';
+import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
+import type { EvidenceStream, MetricVerdict } from '../../../base/model/rollout.ts';
+import type { SymptomAssessment } from '../recheck/doubt.ts';
+import { toStreamCountName } from '../recheck/symptom.ts';
+import { findEvidenceWithoutBurstAllowance } from '../service/dispersion-learning.ts';
+import { findObviousFailure } from './backstop.ts';
+import {
+  computeEvidenceOfExceedingCeiling,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  findStepWithStrongestEvidence,
+  NO_EVIDENCE,
+  ZERO_COUNTS,
+} from './evidence.ts';
+import { computeMeanLatencyScore } from './latency-profiles.ts';
+import type { AnalysisContext, EvidenceSpec, MetricInput, ScoredMetric, ScoredSignal } from './scored-metric.ts';
+import { listSignalWeights } from './signal-evidence.ts';
+import { classifySlowdown, hasOnlyMeanLatency, type SlowdownState } from './slowdown.ts';
+import {
+  buildBothUnhealthyVerdict,
+  buildFailedVerdict,
+  buildHeldVerdict,
+  buildObviousFailureVerdict,
+  buildPassOrPendingVerdict,
+} from './verdict-text.ts';
+
+export type { AnalysisContext, EvidenceSpec, MetricInput } from './scored-metric.ts';
+export { formatEvidenceScore } from './verdict-text.ts';
+
+/** The canary needs at least this many failed requests before it can be rolled back. */
+export const MIN_FAILURES_FOR_ROLLBACK = 3;
+
+/**
+ * For each value of the `odds` input, the evidence scores at which the canary is rolled back and at which the next step
+ * is delayed. `strict` guarantees at most 1 false rollback in 100, and `fast` 1 in 20.
+ */
+export const ODDS_THRESHOLDS = {
+  strict: { rollbackOdds: 100, holdOdds: 10 },
+  balanced: { rollbackOdds: 30, holdOdds: 5 },
+  fast: { rollbackOdds: 20, holdOdds: 5 },
+} as const;
+
+/**
+ * Builds the settings of one sequential test. It counts the requests slower than `bound`, or the failed requests if
+ * `bound` is null. For a latency metric, `ceiling` and `floor` apply only to the bound that the user configured.
+ */
+export const buildEvidenceSettings = (
+  spec: EvidenceSpec,
+  { phi, tolerance }: Calibration,
+  steps: number,
+  bound: number | null,
+): EvidenceSettings => {
+  const hasUserLimits = spec.kind === 'counted' || isUserLatencyBound(bound, spec);
+  return {
+    steps,
+    tolerance,
+    phi,
+    ceiling: hasUserLimits ? spec.ceiling : null,
+    floor: hasUserLimits ? spec.floor : null,
+  };
+};
+
+const DEFAULT_CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
+
+export const getMetricCalibration = ({ metrics }: PlannedAnalysis, name: string): Calibration =>
+  (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? DEFAULT_CALIBRATION;
+
+/**
+ * Returns the verdict of each metric that uses the sequential test, in input order. The evidence scores of all metrics
+ * except dry-run ones are combined by a weighted mean. That mean is itself a valid evidence score
+ * (https://arxiv.org/abs/1912.06116). A `failed` or `held` verdict goes to the metric that contributes the most.
+ */
+export const analyseMetrics = (inputs: readonly MetricInput[], context: AnalysisContext): readonly MetricVerdict[] => {
+  const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
+  const decidingMetrics = scoredMetrics.filter(({ spec }) => !spec.dryRun);
+  const combineScores = (getScore: (metric: ScoredMetric) => number): number =>
+    decidingMetrics.reduce((sum, metric) => sum + metric.calibration.part * getScore(metric), 0);
+  const combinedScores = {
+    rollbackScore: combineScores(({ rollbackScore }) => rollbackScore),
+    odds: combineScores(({ odds }) => odds),
+  };
+  const findStrongestMetric = (getScore: (metric: ScoredMetric) => number): ScoredMetric | undefined =>
+    decidingMetrics.toSorted((a, b) => b.calibration.part * getScore(b) - a.calibration.part * getScore(a))[0];
+  const { rollbackOdds, holdOdds } = context.judgement;
+  const failingMetric =
+    combinedScores.rollbackScore >= rollbackOdds
+      ? findStrongestMetric(({ rollbackScore }) => rollbackScore)
+      : undefined;
+  const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
+    calibration.part * unadjustedScore >= holdOdds;
+  const hasUndecidedSignal = ({ strongestSignal }: ScoredMetric): boolean => strongestSignal?.needsMoreTime === true;
+  const suspectMetric =
+    combinedScores.odds >= holdOdds
+      ? findStrongestMetric(({ odds }) => odds)
+      : decidingMetrics.find((metric) => reliesOnAssumedBurstSize(metric) || hasUndecidedSignal(metric));
+  return scoredMetrics.map((metric): MetricVerdict => {
+    if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
+    const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
+    const { rollbackScore, odds } = metric.spec.dryRun ? metric : combinedScores;
+    if (metric.spec.dryRun ? rollbackScore >= rollbackOdds : metric === failingMetric)
+      return buildFailedVerdict(metric, rollbackScore, otherMetricCount, context);
+    if (metric.obviousFailure !== null) return buildObviousFailureVerdict(metric, metric.obviousFailure, context);
+    if (context.isHeldLongEnough) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
+    if (metric.sharedCeilingStream !== null)
+      return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
+    const isSuspect = metric.spec.dryRun ? odds >= holdOdds : metric === suspectMetric && failingMetric === undefined;
+    return isSuspect
+      ? buildHeldVerdict(metric, odds, otherMetricCount, context)
+      : buildPassOrPendingVerdict(metric, otherMetricCount, context);
+  });
+};
+
+const NOT_ANALYSED_VERDICT: MetricVerdict = {
+  kind: 'ignored',
+  odds: null,
+  explanation:
+    "not analysed, because no histogram bucket separates fast from slow requests in stable's history. Set `bound`",
+};
+
+const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): ScoredMetric => {
+  const { judgement, steps } = context;
+  const calibration = getMetricCalibration(judgement, input.spec.name);
+  const { streams } = input.state;
+  const getFullSettings = ({ bound }: EvidenceStream): EvidenceSettings =>
+    buildEvidenceSettings(input.spec, calibration, steps, bound);
+  const isSharedCeilingBreach = (stream: EvidenceStream): boolean =>
+    !isCanaryStillFailingEverything(stream, context) &&
+    areBothVersionsAboveCeiling(stream.evidence, getFullSettings(stream), context);
+  const sharedCeilingStream = streams.find(isSharedCeilingBreach) ?? null;
+  // While stable also exceeds the ceiling, exceeding it is no evidence against the new version.
+  const getStreamSettings = (stream: EvidenceStream): EvidenceSettings =>
+    sharedCeilingStream === null ? getFullSettings(stream) : { ...getFullSettings(stream), ceiling: null };
+  const computeStreamScore = (stream: EvidenceStream): number =>
+    computeEvidenceScore(stream.evidence, getStreamSettings(stream));
+  const computeRollbackScore = (stream: EvidenceStream): number =>
+    stream.evidence.subject.failures >= judgement.minFailures
+      ? computeStreamScore(stream)
+      : Math.min(1, computeStreamScore(stream));
+  const computeUnadjustedScore = (stream: EvidenceStream): number => {
+    const evidence = findEvidenceWithoutBurstAllowance(stream, calibration);
+    return evidence === null ? 0 : computeEvidenceScore(evidence, getStreamSettings(stream));
+  };
+  const weights = computeLatencyBoundWeights(input);
+  // A latency metric without any analysed bound has the neutral evidence score of 1.
+  const computeWeightedMean = (getScore: (stream: EvidenceStream) => number): number =>
+    streams.length === 0
+      ? 1
+      : streams.reduce((sum, stream, index) => sum + (weights[index] ?? 0) * getScore(stream), 0);
+  const strongestStream = streams.toSorted((a, b) => computeStreamScore(b) - computeStreamScore(a))[0] ?? EMPTY_STREAM;
+  const mostInformativeStream =
+    streams.toSorted(
+      (a, b) => rankLatencyBoundBySlowRequests(b, input.spec) - rankLatencyBoundBySlowRequests(a, input.spec),
+    )[0] ?? EMPTY_STREAM;
+  const slowdown = classifyMetricSlowdown(input, context);
+  const meanScore = input.state.latency === undefined ? 1 : computeMeanLatencyScore(input.state.latency);
+  const meanWeight = getMeanLatencyWeight(input);
+  const addMeanScore = (score: number): number => (1 - meanWeight) * score + meanWeight * meanScore;
+  const streamsScore = computeWeightedMean(computeStreamScore);
+  const obviousFailure =
+    input.spec.kind === 'counted' ? findObviousFailure(strongestStream.evidence, input.spec.floor) : null;
+  const isMeanStrongest = meanWeight * meanScore > (1 - meanWeight) * streamsScore;
+  const suspectIndexes = streams.flatMap((stream, index) => {
+    const isSuspect = obviousFailure !== null || computeStreamScore(stream) >= judgement.holdOdds;
+    return isSuspect ? [index] : [];
+  });
+  const symptoms = listMainSymptoms(input, suspectIndexes, meanWeight > 0 && meanScore >= judgement.holdOdds, slowdown);
+  // The user's `ceiling` is an absolute limit, which applies whatever the cause.
+  const isAboveCeiling =
+    getStreamSettings(strongestStream).ceiling !== null &&
+    computeEvidenceOfExceedingCeiling(strongestStream.evidence, 'subject', steps) >= judgement.rollbackOdds;
+  const assessment = isAboveCeiling ? CERTAIN : assessSymptoms(input, symptoms);
+  const isExcused = isExcusedAssessment(assessment);
+
+  // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
+  const capHoldScore = (odds: number): number => (isExcused || slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
+  const capRollbackScore = (odds: number): number =>
+    canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting') ? odds : Math.min(1, odds);
+  const signals = scoreSignals(input, judgement);
+  const mainWeight = signals.reduce((rest, { weight }) => rest - weight, 1);
+  const mainScore = mainWeight * capHoldScore(addMeanScore(streamsScore));
+  const strongestSignal = signals.toSorted((a, b) => b.weight * b.odds - a.weight * a.odds)[0];
+  const isSignalStrongest =
+    strongestSignal !== undefined &&
+    strongestSignal.odds >= judgement.holdOdds &&
+    (mainScore <= 1 || strongestSignal.weight * strongestSignal.odds > mainScore);
+  const isErrorRateSuspect = mainScore >= judgement.holdOdds || obviousFailure !== null;
+  const undecidedSignal = isErrorRateSuspect ? undefined : signals.find(({ needsMoreTime }) => needsMoreTime);
+  return {
+    ...input,
+    calibration,
+    settings: getStreamSettings(strongestStream),
+    streams,
+    strongestStream,
+    mostInformativeStream,
+    odds: signals.reduce((sum, { weight, odds }) => sum + weight * odds, mainScore),
+    rollbackScore: signals.reduce(
+      (sum, { weight, rollbackScore }) => sum + weight * rollbackScore,
+      mainWeight * capRollbackScore(addMeanScore(computeWeightedMean(computeRollbackScore))),
+    ),
+    unadjustedScore: mainWeight * capHoldScore(computeWeightedMean(computeUnadjustedScore)),
+    obviousFailure: canFailRollout(assessment) ? obviousFailure : null,
+    assessment,
+    isMeanStrongest,
+    strongestSignal: isSignalStrongest ? strongestSignal : (undecidedSignal ?? null),
+    sharedCeilingStream,
+    slowdown,
+  };
+};
+
+const CERTAIN: SymptomAssessment = { kind: 'certain' };
+
+const assessFinding = ({ assessSymptom }: MetricInput, symptom: Symptom | Doubt): SymptomAssessment => {
+  if ('healthy' in symptom) return { kind: 'doubtful', doubt: symptom };
+  return assessSymptom?.(symptom) ?? CERTAIN;
+};
+
+/** Assesses the symptoms of one finding. It is excused only if all are, and is rechecked by the first that can be. */
+const assessSymptoms = (input: MetricInput, symptoms: readonly Symptom[]): SymptomAssessment => {
+  const assessments = symptoms.map((symptom) => assessFinding(input, symptom));
+  const findKind = (kind: SymptomAssessment['kind']) => assessments.find((assessment) => assessment.kind === kind);
+  return findKind('doubtful') ?? findKind('certain') ?? findKind('unmeasured') ?? assessments[0] ?? CERTAIN;
+};
+
+const isExcusedAssessment = ({ kind }: SymptomAssessment): boolean => kind === 'explained' || kind === 'too-small';
+
+const canFailRollout = ({ kind }: SymptomAssessment): boolean => kind === 'certain' || kind === 'doubtful';
+
+/** Scores a preset's further signals. One without evidence, or with an excuse, has at most the neutral score of 1. */
+const scoreSignals = (input: MetricInput, { minFailures }: PlannedAnalysis): readonly ScoredSignal[] =>
+  listSignalWeights(input.spec).map(([cause, weight]) => {
+    const evidence = input.signalEvidence?.find((signal) => signal.cause === cause);
+    const assessment = evidence === undefined || evidence.odds <= 1 ? CERTAIN : assessFinding(input, evidence.symptom);
+    const odds = evidence === undefined || isExcusedAssessment(assessment) ? 1 : evidence.odds;
+    const rollbackScore =
+      canFailRollout(assessment) && (evidence?.failures ?? 0) >= minFailures ? odds : Math.min(1, odds);
+    const { text = '', needsMoreTime = false } = evidence ?? {};
+    return { cause, weight, odds, rollbackScore, assessment, text, needsMoreTime };
+  });
+
+/** The part of a latency metric's weight that the test of the mean gets. The histogram's bounds share the rest. */
+const MEAN_LATENCY_WEIGHT = 0.2;
+
+/** With the user's `bound`, only requests above it count. Without buckets, the mean is the only test. */
+const getMeanLatencyWeight = ({ spec, state }: MetricInput): number => {
+  if (spec.kind !== 'latency' || spec.bound !== null) return 0;
+  return hasOnlyMeanLatency(spec, state) ? 1 : MEAN_LATENCY_WEIGHT;
+};
+
+/**
+ * Lists the symptoms by which a recheck could observe the error rate or latency. Higher latency bounds come first,
+ * because few requests exceed them normally, so that a change stands out.
+ */
+const listMainSymptoms = (
+  { spec }: MetricInput,
+  streamIndexes: readonly number[],
+  isMeanSuspect: boolean,
+  slowdown: SlowdownState | null,
+): readonly Symptom[] => {
+  const signal = spec.kind === 'counted' ? 'errors' : 'slowness';
+  const symptoms = streamIndexes
+    .toReversed()
+    .map((index): Symptom => ({ signal, countName: toStreamCountName(index), route: null }));
+  if (!isMeanSuspect) return symptoms;
+  const finding = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
+  const route = finding?.kind === 'mean' && finding.route !== '' ? finding.route : null;
+  return [...symptoms, { signal, countName: LATENCY_SUM_KEY, route }];
+};
+
+const classifyMetricSlowdown = (
+  { spec, state, repairedShares }: MetricInput,
+  { subject, isHeldLongEnough }: AnalysisContext,
+): SlowdownState | null => {
+  if (spec.kind !== 'latency' || state.latency === undefined) return null;
+  return classifySlowdown(spec, state.latency, {
+    bounds: state.streams.map(({ bound }) => bound),
+    isSameImage: subject === 'stable',
+    isHeldLongEnough,
+    repairedShares,
+  });
+};
+
+/**
+ * True if both versions exceed the user's `ceiling`. The version under test must be significantly above it, and the
+ * other version above it over the same time.
+ *
+ * With little traffic, the other version may stay below the ceiling by chance. Until the maximum hold time has elapsed,
+ * the breach therefore also counts as shared unless the version under test is clearly worse. Without this rule, a
+ * shared incident (8 times the failures for 60s at 10 requests/s) rolled back one of nine good releases.
+ */
+const areBothVersionsAboveCeiling = (
+  evidence: Evidence,
+  settings: EvidenceSettings,
+  context: AnalysisContext,
+): boolean => {
+  const { ceiling } = settings;
+  const { judgement, steps, isHeldLongEnough } = context;
+  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', steps) < judgement.rollbackOdds)
+    return false;
+  const start = findStepWithStrongestEvidence(evidence, steps, 'ceiling');
+  if (start === null || start.reference.requests === 0) return false;
+  if (start.reference.failures > ceiling * start.reference.requests) return true;
+  const relativeScore = computeEvidenceScore(
+    { ...evidence, starts: [start] },
+    { ...settings, steps: 1, ceiling: null, floor: null },
+  );
+  return !isHeldLongEnough && relativeScore < judgement.holdOdds;
+};
+
+/**
+ * From this failure ratio on, a version counts as failing every request. If stable fails this often, no canary can be
+ * shown to be worse by comparison.
+ */
+const TOTAL_FAILURE_RATIO = 0.9;
+
+/**
+ * True if the canary still fails nearly every request after the maximum hold time. The `ceiling` then applies to the
+ * canary even if stable exceeds it too. When stable also fails every request, only the ceiling can show that the canary
+ * is no fix.
+ */
+const isCanaryStillFailingEverything = (
+  { bound, evidence: { subject } }: EvidenceStream,
+  context: AnalysisContext,
+): boolean =>
+  context.isHeldLongEnough &&
+  context.subject === 'canary' &&
+  bound === null &&
+  subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
+
+const EMPTY_STREAM: EvidenceStream = {
+  bound: null,
+  pending: { stable: null, canary: null },
+  total: { stable: ZERO_COUNTS, canary: ZERO_COUNTS },
+  evidence: NO_EVIDENCE,
+};
+
+/** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
+const computeLatencyBoundWeights = ({ spec, state }: MetricInput): readonly number[] => {
+  const count = state.streams.length;
+  const hasUserBound = state.streams.some(({ bound }) => isUserLatencyBound(bound, spec));
+  if (!hasUserBound || count === 1) return state.streams.map(() => 1 / count);
+  return state.streams.map(({ bound }) => (isUserLatencyBound(bound, spec) ? 0.5 : 0.5 / (count - 1)));
+};
+
+const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =>
+  spec.kind === 'latency' && bound !== null && bound === spec.bound;
+
+/**
+ * Ranks a latency bound by how many requests of both versions exceeded it, because rare events reveal little. The
+ * user's `bound` always ranks first.
+ */
+const rankLatencyBoundBySlowRequests = ({ bound, evidence }: EvidenceStream, spec: EvidenceSpec): number =>
+  isUserLatencyBound(bound, spec) ? Number.POSITIVE_INFINITY : evidence.subject.failures + evidence.reference.failures;

@@ -1,0 +1,395 @@
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { MetricState, RequestCounts, SuspectedCounterReset, VersionStatus } from '../../../base/model/rollout.ts';
+import type { Sample, Series } from '../../../base/model/sample.ts';
+import type { Signals } from '../../../base/model/signals.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { addRequestCounts } from '../comparison/evidence.ts';
+import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
+import { withoutRequestsCountedAhead, withZeroStartOfSeriesCountedAhead } from './counted-ahead.ts';
+import { withoutGeneratedLoad } from './generated-load.ts';
+import {
+  type CounterDecrease,
+  type CounterDecreasesByPod,
+  type CounterDrop,
+  type CountingGap,
+  type Cursors,
+  detectCountingGap,
+  type ExtractedIncrements,
+  extractCounterIncrements,
+  findCounterDrops,
+  getPodFirstSeenTime,
+  type IncrementOptions,
+  resumeRestartedCounters,
+} from './increments.ts';
+import type { NewSeriesOptions } from './new-series.ts';
+import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
+import {
+  type CounterSample,
+  groupSeriesByCounterType,
+  mergeIncrementsByScrape,
+  type SeriesGroup,
+} from './scrape-counts.ts';
+import type { StableUpdateWindow } from './stable-update.ts';
+
+/** One version's counts from a single poll. */
+export interface PollCounts extends Pick<MetricState, 'countedAhead'> {
+  readonly cursors: Cursors;
+  readonly doubts: readonly SuspectedCounterReset[];
+  readonly lives: MetricState['lives'];
+  /** The counts of each new scrape interval, oldest first. `analysed` is the subset that qualifies for analysis. */
+  readonly readings: readonly ScrapeReading[];
+  readonly analysed: readonly ScrapeReading[];
+  /** The routes that are counted under their own name. */
+  readonly routes: readonly string[];
+  /**
+   * This poll's requests and failures. For a latency metric, failures are the requests slower than its first bound.
+   * `step` counts only the scrapes since the step began, and `all` counts every scrape.
+   */
+  readonly step: RequestCounts;
+  readonly all: RequestCounts;
+  /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
+  readonly assumedScrapes: number;
+  /** The number of pods that are currently being scraped. */
+  readonly pods: number;
+  /** The time up to which every current pod has been scraped. Null if there are no pods. */
+  readonly scrapedUntil: Ms | null;
+  /** Whether requests are missing because a request counter decreased. */
+  readonly gap: CountingGap;
+  readonly failuresByPod: Readonly<Record<string, number>>;
+  /** The pods whose counters decreased although they did not restart. */
+  readonly dropped: readonly string[];
+}
+
+export interface CountingOptions extends NewSeriesOptions {
+  readonly arm: VersionRole;
+  /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
+  readonly bounds: readonly (number | null)[];
+  /**
+   * The time from which the step's requests are counted. A series that was not read before is also counted from this
+   * time.
+   */
+  readonly since: Ms;
+  /**
+   * The time from which requests count towards the current step, if that is later than `since`. This applies to
+   * a metrics provider that reports in time buckets, and after a period without a job.
+   */
+  readonly stepSince?: Ms;
+  readonly scrapeMs: Ms;
+  readonly ignoreFirstMs: Ms;
+  /** A pod that first appears after this time is assumed to have started counting at zero. */
+  readonly bornAfter?: Ms | undefined;
+  /** Only scrapes after this time are analysed. Defaults to `since`. */
+  readonly analysedSince?: Ms;
+  /**
+   * The preset's settings for the checks beyond the error rate, such as its route and status labels. Unset if the
+   * metric does not come from a preset.
+   */
+  readonly signals?: Signals | undefined;
+  /** The requests that the action's own smoke tests sent. */
+  readonly checks?: SmokeTestRequests | undefined;
+  readonly update?: StableUpdateWindow | null;
+  /**
+   * True if a router counts the version's requests, and the version may have had weight 0 since it had traffic. Envoy
+   * Gateway then deletes its counters, and starts them again at 0.
+   */
+  readonly mayRouterResetCounters?: boolean;
+  readonly podStatus: VersionStatus | null;
+  /** The time at which the poll that produced `podStatus` started. */
+  readonly podStatusAt: Ms;
+  readonly now: Ms;
+}
+
+/**
+ * Turns one version's raw counter samples into request and failure counts for each scrape interval. Each request is
+ * counted once, and only if it belongs to this rollout. See docs/concepts/canary-analysis.md.
+ */
+export const countVersionRequests = (
+  metric: MetricState,
+  providerSample: CounterSample,
+  options: CountingOptions,
+): PollCounts => {
+  const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
+  const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, since);
+  const groups = groupSeriesByCounterType(sample);
+  const decreases = classifyCounterDecreases(metric, groups, options);
+  const extracted = extractIncrementsOfAllSeries(
+    metric.cursors,
+    groups,
+    { ...options, podScope: `pod|${arm}`, falls: decreases },
+    arm,
+  );
+  const { increments, ...progress } = withoutRequestsCountedAhead(metric, sample, {
+    increments: extracted.sides.map((side) => side.increments),
+    cursors: extracted.cursors,
+  });
+  const routes = metric.routes ?? signals?.routes ?? [];
+  const converted = mergeIncrementsByScrape(sample, increments, { bounds, signals, routes });
+  const { generated, kind } = sample;
+  const load = { arm, signals, generated: generated ?? [], series: groups[0]?.series ?? [] };
+  const userTraffic = withoutGeneratedLoad(converted.readings, progress.cursors, {
+    ...load,
+    isHistogram: kind === 'buckets',
+  });
+  const { readings, cursors, assumedScrapes } = withoutProbeRequests(
+    userTraffic.readings,
+    userTraffic.cursors,
+    options,
+  );
+  const totalCounts = sumScrapedRequestsAndFailures(readings);
+  const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
+  // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
+  // left out if they may come from the `load` input's generated requests.
+  const [started = 0, failed = 0] = extracted.sides.map((group) => group.started);
+  const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
+  return {
+    ...progress,
+    cursors,
+    doubts: trackUnexplainedCounterDrops(metric, decreases, options),
+    lives: recordContainerInstanceAfterReset(metric, decreases, options),
+    readings,
+    analysed: readings.filter(
+      (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
+    ),
+    routes: converted.routes,
+    step: sumScrapedRequestsAndFailures(readings.filter(({ to }) => to > stepSince)),
+    all:
+      signals === undefined && generated === undefined ? addRequestCounts(totalCounts, firstScrapeCounts) : totalCounts,
+    assumedScrapes,
+    pods: scrapes.length,
+    scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
+    gap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
+      scope: `requests|${arm}`,
+      falls: decreases,
+    }),
+    failuresByPod: bounds[0] === null ? sumFailuresByPod(readings) : {},
+    dropped: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
+  };
+};
+
+/**
+ * Forgets the last processed point of each deleted series, unless it is newer than the deletion. `ends` maps series ids
+ * to end times.
+ */
+export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
+  if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
+  const remaining = { ...cursors };
+  for (const { role, series } of groupSeriesByCounterType(sample)) {
+    for (const { id } of series) {
+      const key = `${role}|${sample.arm}|${id}`;
+      const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
+      if (end !== undefined && (remaining[key]?.[0] ?? end) <= end) delete remaining[key];
+    }
+  }
+  return remaining;
+};
+
+/**
+ * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
+ * histogram bound.
+ */
+export const sumScrapedRequestsAndFailures = (
+  readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
+  stream = 0,
+): RequestCounts => ({
+  requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
+  failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
+});
+
+const classifyCounterDecreases = (
+  metric: MetricState,
+  groups: readonly SeriesGroup[],
+  options: CountingOptions,
+): CounterDecreasesByPod => {
+  const { arm, since } = options;
+  const counterGroups = groups.filter(({ role }) => role !== 'sums');
+  const drops = counterGroups.flatMap(({ role, series }) =>
+    findCounterDrops(metric.cursors, series, { scope: `${role}|${arm}`, since }),
+  );
+  const classify = (pod: string): CounterDecrease => {
+    const deep = hasCounterDroppedByHalf(drops, pod);
+    if (deep && options.mayRouterResetCounters === true && isResetByRouter(counterGroups, drops, pod, options.scrapeMs))
+      return 'reset';
+    const hasSustainedDrop = drops.some((drop) => drop.pod === pod && drop.hasSustainedDrop);
+    return classifyPodCounterDecrease(metric, pod, { deep, isTold: hasSustainedDrop }, options);
+  };
+  return new Map([...new Set(drops.map(({ pod }) => pod))].map((pod) => [pod, classify(pod)]));
+};
+
+/**
+ * A router deletes all counters of a version together, and each returns with its next request. So either the counter
+ * that dropped has missed a scrape, or no larger one is left. Prometheus replicas that disagree cause neither.
+ */
+const isResetByRouter = (
+  groups: readonly SeriesGroup[],
+  drops: readonly CounterDrop[],
+  pod: string,
+  scrapeMs: Ms,
+): boolean => {
+  const podDrops = drops.filter((drop) => drop.pod === pod);
+  if (podDrops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs)) return true;
+  const largestDropped = Math.max(...podDrops.map(({ before }) => before));
+  const podSeries = groups.flatMap(({ series }) => series).filter((series) => (series.pod ?? '') === pod);
+  const lastPoints = podSeries.flatMap(({ points }) => points.slice(-1));
+  const lastScrapeAt = lastPoints.reduce((latest, [at]) => Math.max(latest, at), 0);
+  return lastPoints.every(([at, value]) => value <= largestDropped || lastScrapeAt - at > scrapeMs / 2);
+};
+
+/**
+ * Returns the last scrape time of each live pod. Deleted pods, whose series the metrics provider still returns, are
+ * recognised by their old scrapes. Pod names cannot be used, because a recent release of the same version has the same
+ * pod template hash.
+ */
+const listLatestScrapeTimes = (
+  series: readonly Series[],
+  { scrapeMs }: Pick<CountingOptions, 'scrapeMs'>,
+): readonly Ms[] => {
+  const lastScrapeByPod = new Map<string | null, Ms>();
+  for (const { pod, points } of series)
+    lastScrapeByPod.set(pod, Math.max(lastScrapeByPod.get(pod) ?? 0, points.at(-1)?.[0] ?? 0));
+  const newest = Math.max(0, ...lastScrapeByPod.values());
+  return [...lastScrapeByPod.values()].filter((at) => newest - at <= MAX_SCRAPE_INTERVALS_APART * scrapeMs);
+};
+
+const extractIncrementsOfAllSeries = (
+  initialCursors: Cursors,
+  groups: readonly SeriesGroup[],
+  options: Omit<IncrementOptions, 'scope'>,
+  version: VersionRole,
+): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } => {
+  let cursors = initialCursors;
+  const sides: ExtractedIncrements[] = [];
+  for (const { role, series } of groups) {
+    const groupOptions = { ...options, scope: `${role}|${version}` };
+    const resumedCursors = resumeRestartedCounters(cursors, series, groupOptions);
+    const increments = extractCounterIncrements(resumedCursors, series, groupOptions);
+    cursors = increments.cursors;
+    sides.push(increments);
+  }
+  return { cursors, sides };
+};
+
+const isInIgnoreFirstPeriod = (
+  { pod, to }: ScrapeReading,
+  cursors: Cursors,
+  { arm, ignoreFirstMs }: CountingOptions,
+): boolean => ignoreFirstMs > 0 && to <= (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
+
+const mayScrapeIncludeOldVersion = (
+  { pod, from }: ScrapeReading,
+  cursors: Cursors,
+  { arm, update }: CountingOptions,
+): boolean =>
+  update != null &&
+  from < update.to &&
+  (pod === null || (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
+
+const shouldAnalyseScrape = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean =>
+  !isInIgnoreFirstPeriod(reading, cursors, options) && !mayScrapeIncludeOldVersion(reading, cursors, options);
+
+/**
+ * Counts the canary pods that were scraped more than once. The number of ready pods would be too high, because a new
+ * pod is ready before its metrics can show a failure.
+ */
+export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
+  const listCursorTimes = (scope: string): readonly Ms[] =>
+    Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(`${scope}|canary|`) ? [at] : []));
+  const newest = listCursorTimes('requests').reduce((latest, at) => Math.max(latest, at), 0);
+  return listCursorTimes('pod').filter((since) => since < newest).length;
+};
+
+const sumFailuresByPod = (readings: readonly ScrapeReading[]): Readonly<Record<string, number>> => {
+  const failuresByPod = new Map<string, number>();
+  for (const {
+    pod,
+    failures: [failed = 0],
+  } of readings)
+    if (pod !== null && failed > 0) failuresByPod.set(pod, (failuresByPod.get(pod) ?? 0) + failed);
+  return Object.fromEntries(failuresByPod);
+};
+
+/**
+ * A restarted counter is assumed to drop below half of its previous value. A smaller drop indicates a lagging metrics
+ * provider.
+ */
+const hasCounterDroppedByHalf = (drops: readonly CounterDrop[], pod: string): boolean => {
+  const podDrops = drops.filter((drop) => drop.pod === pod);
+  const sumDrops = (getValue: (drop: CounterDrop) => number): number =>
+    podDrops.reduce((sum, drop) => sum + getValue(drop), 0);
+  return sumDrops(({ after }) => after) * 2 < sumDrops(({ before }) => before);
+};
+
+/**
+ * Classifies why a pod's counter decreased. A restart can only be confirmed by a pod status that was read after the
+ * decrease.
+ */
+const classifyPodCounterDecrease = (
+  metric: MetricState,
+  pod: string,
+  { deep, isTold }: { readonly deep: boolean; readonly isTold: boolean },
+  { arm, podStatus, podStatusAt }: CountingOptions,
+): CounterDecrease => {
+  const doubt = metric.doubts.find((candidate) => candidate.pod === pod && candidate.arm === arm);
+  const lives = podStatus?.lives ?? null;
+  if (doubt === undefined || lives === null || podStatusAt <= doubt.since) return 'wait';
+  const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
+  const countedLife = metric.lives[buildVersionPodKey(arm, pod)];
+  if (deep && life !== undefined && countedLife !== undefined && life !== countedLife) return 'reset';
+  return isTold ? 'restart' : 'drop';
+};
+
+const buildVersionPodKey = (arm: VersionRole, pod: string): string => `${arm}|${pod}`;
+
+const trackUnexplainedCounterDrops = (
+  metric: MetricState,
+  decreases: CounterDecreasesByPod,
+  { arm, now }: CountingOptions,
+): readonly SuspectedCounterReset[] => {
+  const otherVersionDoubts = metric.doubts.filter((candidate) => candidate.arm !== arm);
+  const undecidedPods = [...decreases].flatMap(([pod, decrease]) => (decrease === 'wait' ? [pod] : []));
+  return [
+    ...otherVersionDoubts,
+    ...undecidedPods.map(
+      (pod) =>
+        metric.doubts.find((candidate) => candidate.arm === arm && candidate.pod === pod) ?? { arm, pod, since: now },
+    ),
+  ];
+};
+
+/**
+ * After a counter reset, records which container instance the pod's counters now come from. The same is done after an
+ * unexplained decrease, if no instance was recorded for the pod yet.
+ */
+const recordContainerInstanceAfterReset = (
+  metric: MetricState,
+  decreases: CounterDecreasesByPod,
+  { arm, podStatus }: CountingOptions,
+): MetricState['lives'] => {
+  const lives = podStatus?.lives ?? {};
+  const newLives = [...decreases].flatMap(([pod, decrease]) => {
+    const key = buildVersionPodKey(arm, pod);
+    const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
+    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && metric.lives[key] === undefined);
+    return shouldRecord && life !== undefined ? [[key, life] as const] : [];
+  });
+  return newLives.length === 0 ? metric.lives : { ...metric.lives, ...Object.fromEntries(newLives) };
+};
+
+/**
+ * Records which container instance each pod's counters belong to, so that a later restart can be detected. Until a
+ * pod's counters are first read, each poll overwrites its entry with the newest instance. After that, this function
+ * leaves the entry alone.
+ */
+export const recordObservedContainerInstances = (
+  metric: MetricState,
+  arm: VersionRole,
+  lives: VersionStatus['lives'],
+): MetricState => {
+  if (lives === null || metric.streams.length === 0) return metric;
+  const newLives = Object.entries(lives).flatMap(([pod, life]) => {
+    const key = buildVersionPodKey(arm, pod);
+    const isAlreadyCounted =
+      metric.lives[key] !== undefined && getPodFirstSeenTime(metric.cursors, `pod|${arm}`, pod) !== null;
+    return isAlreadyCounted ? [] : [[key, life] as const];
+  });
+  return { ...metric, lives: { ...metric.lives, ...Object.fromEntries(newLives) } };
+};

@@ -1,0 +1,33 @@
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Ms } from '../../../base/util/units.ts';
+
+/** The interval at which pods are scraped directly, in addition to the metrics provider's scrapes. */
+export const DIRECT_SCRAPE_INTERVAL_MS: Ms = 1_000;
+/**
+ * The direct scrape interval while the canary appears to fail at a new weight. On average, the verdict comes half an
+ * interval after the deciding failure.
+ */
+const FAST_SCRAPE_INTERVAL_MS: Ms = 250;
+
+const isCanaryLikelyFailing = ({ step: { canary, stable } }: MetricState): boolean =>
+  canary.failures > canary.requests * Math.max(0.05, (5 * stable.failures) / Math.max(1, stable.requests));
+
+/** Returns one direct scrape interval for all metrics, so that they can share each scrape. */
+export const getDirectScrapeInterval = ({ phase, metrics }: Rollout, isWeightNew: boolean): Ms =>
+  phase === 'progressing' && isWeightNew && metrics.some(isCanaryLikelyFailing)
+    ? FAST_SCRAPE_INTERVAL_MS
+    : DIRECT_SCRAPE_INTERVAL_MS;
+
+/**
+ * Counts the scrapes of each pod. If the action scrapes the pods directly, each scrape counts only as its fraction of
+ * the metrics provider's interval, `scrapeMs`. Otherwise a version would look drained after one quiet second.
+ */
+export const countScrapesPerPod = (readings: readonly ScrapeReading[], scrapeMs: Ms | null): readonly number[] =>
+  [...Map.groupBy(readings, ({ pod }) => pod ?? '').values()].map((podReadings) => {
+    const scrapes = [...Map.groupBy(podReadings, ({ to }) => to)];
+    if (scrapeMs === null) return scrapes.length;
+    const spans = scrapes.map(([to, scrapeReadings]) => to - Math.max(...scrapeReadings.map(({ from }) => from)));
+    // The 5% margin allows for scrapes that arrive slightly early.
+    return spans.reduce((sum, ms) => sum + Math.min(1, (1.05 * ms) / scrapeMs), 0);
+  });

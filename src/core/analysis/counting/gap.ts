@@ -1,0 +1,41 @@
+// Tracks the requests that were served while no job ran the rollout, until the metrics provider has reported them.
+
+import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Sample } from '../../../base/model/sample.ts';
+import { getStageFlags } from '../../../base/model/stage-flags.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { listRequestSeries } from './new-series.ts';
+
+/** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
+export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
+  const { traffic, stage, steps, savedAt, committedAt } = saved;
+  const mayBeDraining = traffic.firstAt !== null && getStageFlags(stage).metrics !== 'off';
+  if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.wanted))) return metric;
+  const findGapStart = (version: VersionRole): Ms => {
+    const firstUncountedAt = metric.total[version].requests > 0 ? savedAt : (steps.at(-1)?.startedAt ?? savedAt);
+    return metric.uncountedSince?.[version] ?? metric.sampledAt ?? firstUncountedAt;
+  };
+  // Once the promotion has begun, the pods that served stable's requests are gone.
+  const stable = committedAt === null ? findGapStart('stable') : null;
+  return { ...metric, uncountedSince: { canary: findGapStart('canary'), stable } };
+};
+
+/** Marks a version's gap as counted. It is lost instead if the samples do not reach back to its start. */
+export const closeUncountedGap = (
+  metric: MetricState,
+  version: VersionRole,
+  samples: readonly (Sample | undefined)[] | 'no-users',
+): MetricState => {
+  const { uncountedSince } = metric;
+  const since = uncountedSince?.[version] ?? null;
+  if (uncountedSince === undefined || since === null) return metric;
+  const isCovered =
+    samples === 'no-users' ||
+    samples.flatMap(listRequestSeries).some(({ points }) => (points[0]?.[0] ?? Infinity) <= since);
+  return { ...metric, uncountedSince: { ...uncountedSince, [version]: null }, ...(!isCovered && { isGapLost: true }) };
+};
+
+/** True if the canary's totals lack requests that it served while no job ran the rollout. */
+export const hasUncountedCanaryGap = ({ uncountedSince, isGapLost }: MetricState): boolean =>
+  isGapLost === true || uncountedSince?.canary != null;

@@ -1,0 +1,98 @@
+// Determines which of the canary's series began in this rollout. A series appears with its first request, and stays in
+// Prometheus after its canary is gone. Names cannot tell old series from new ones. A router's series is named after the
+// Service, and an earlier canary with the same image has the same pod name prefix.
+
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
+import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
+import type { Signals } from '../../../base/model/signals.ts';
+import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { getPodFirstSeenTime } from './increments.ts';
+
+/** Lists the series of a sample that count all requests. For a histogram, these are the `+Inf` buckets. */
+export const listRequestSeries = (sample: Sample | null | undefined): readonly Series[] => {
+  if (sample?.kind === 'counters') return sample.requests;
+  return sample?.kind === 'buckets' ? sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) : [];
+};
+
+export const mapSampleSeries = <AnySample extends Sample>(
+  sample: AnySample,
+  change: <AnySeries extends Series>(series: AnySeries) => AnySeries,
+): AnySample => {
+  if (sample.kind === 'counters')
+    return { ...sample, requests: sample.requests.map(change), failures: sample.failures.map(change) };
+  if (sample.kind !== 'buckets') return sample;
+  return { ...sample, buckets: sample.buckets.map(change), ...(sample.sums && { sums: sample.sums.map(change) }) };
+};
+
+/**
+ * Assigns each series to the app's pod, for collectors and old scrape configs that put its name in a label other than
+ * `pod`.
+ */
+export const withAppPodNames = (sample: Sample, signals: Pick<Signals, 'podLabel'> | undefined): Sample => {
+  const label = signals?.podLabel ?? 'pod';
+  return label === 'pod'
+    ? sample
+    : mapSampleSeries(sample, (series) => ({ ...series, pod: parseSeriesLabels(series.id).get(label) ?? series.pod }));
+};
+
+/** True if any of the series has a point for this pod between the two times. */
+export const wasPodScrapedBetween = (series: readonly Series[], pod: string | null, from: Ms, to: Ms): boolean =>
+  series.some((candidate) => candidate.pod === pod && candidate.points.some(([at]) => at > from && at < to));
+
+/**
+ * True if the canary may have had requests from smoke tests, workflows, generated load or a preview before its first
+ * user.
+ */
+const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
+  step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.own === null);
+
+export interface NewSeriesOptions {
+  readonly isNew?: (series: Series) => boolean;
+  readonly firstSince?: Ms | undefined;
+}
+
+/**
+ * Returns the options for counting the series of stable's updated pods from zero. Their first scrape would otherwise
+ * only give a starting value, and the analysis of the updated stable would take one more scrape interval.
+ */
+export const buildUpdatedStableSeriesOptions = (
+  { plan, committedAt }: Rollout,
+  { cursors }: MetricState,
+  { since, signals }: { since: Ms; signals: Signals | undefined },
+): NewSeriesOptions => {
+  // Pods that served users during the update have counted requests before `since`. A resumed job cannot know which.
+  const hasServedEarlier = isStableUpdatedUnderTraffic(plan) || Object.keys(cursors).length === 0;
+  if (committedAt === null || hasServedEarlier || signals?.podLabel == null) return {};
+  const isNewPod = (pod: string | null): boolean =>
+    (getPodFirstSeenTime(cursors, 'pod|stable', pod) ?? Number.POSITIVE_INFINITY) > committedAt;
+  return { isNew: ({ pod }) => isNewPod(pod), firstSince: since };
+};
+
+/**
+ * Returns the options for counting series that begin in this rollout. A new series' first scrape is analysed only if
+ * the metric comes from a preset, because presets exclude health probes. A custom `failures` selector may include the
+ * failing probes of a starting pod.
+ */
+export const buildNewSeriesOptions = (
+  rollout: Rollout,
+  { sampledAt, cursors }: MetricState,
+  { stable, since, signals }: { stable: Sample | undefined; since: Ms; signals: Signals | undefined },
+): NewSeriesOptions => {
+  const { target, timings, engine } = rollout.plan;
+  const hasHistory = listRequestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
+  const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
+  const arePodsNew =
+    hasHistory || (!isResumed && getWorkloadKind(target).canary !== 'borrowed' && engine === undefined);
+  const isCanaryPod = (pod: string | null): boolean =>
+    signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
+  return {
+    isNew: ({ pod, points }) =>
+      isCanaryPod(pod)
+        ? arePodsNew
+        : wasPodScrapedBetween(listRequestSeries(stable), pod, 0, (points[0]?.[0] ?? 0) - timings.counterMs / 2),
+    firstSince:
+      signals === undefined || hasCanaryHadTestTraffic(rollout) ? undefined : (rollout.traffic.firstAt ?? since),
+  };
+};

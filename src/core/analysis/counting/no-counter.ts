@@ -1,0 +1,90 @@
+// Detects series that are not counters, or that mix the counters of several workers.
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { Sample, Series } from '../../../base/model/sample.ts';
+
+/** The points of this many Prometheus replicas may alternate in one pod's series, each replica with its own clock. */
+const MAX_PROMETHEUS_REPLICAS = 3;
+/** A series must change its value at least this often before it can be rejected for not being a counter. */
+const MIN_VALUE_CHANGES = 8;
+
+/**
+ * True if a series cannot be a counter. A counter only drops when its process restarts, and then to near zero. A series
+ * that repeatedly drops to values well above zero is a gauge or a rate. These cases still count as counters:
+ * - Prometheus replicas that scrape at different moments and respond in turn, where every second or third point still
+ * only rises.
+ * - Several processes in a pod that each have their own counter, and respond to scrapes in turn.
+ * - A sum over pods that are being replaced, which only drops for a while.
+ */
+export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean => {
+  if (points.length <= MIN_VALUE_CHANGES) return false;
+  const values = points.map(([, value]) => value);
+  const fallsAtEveryStride = Array.from({ length: MAX_PROMETHEUS_REPLICAS }, (_, index) => index + 1).every((stride) =>
+    hasRepeatedSmallValueDrops(values, stride),
+  );
+  return fallsAtEveryStride && !looksLikeInterleavedCounters(values);
+};
+
+/**
+ * True if the values look like several processes' counters that are scraped in turn, and not like a gauge.
+ *
+ * A counter never falls, so each process contributes at most one value to a decreasing subsequence. The length of the
+ * longest such subsequence is therefore the number of processes needed to explain all values (Dilworth's theorem). For
+ * n random values, that length grows like 2√n. A gauge with few distinct values also gives a small length, but is
+ * recognised by its repeated values.
+ */
+const looksLikeInterleavedCounters = (values: readonly number[]): boolean => {
+  const processes = measureLongestDecreasingSubsequence(values);
+  return processes <= Math.sqrt(values.length) && new Set(values).size >= 3 * processes;
+};
+
+const measureLongestDecreasingSubsequence = (values: readonly number[]): number => {
+  // For each length, `ends` holds the highest last value of any decreasing subsequence of that length.
+  const ends: number[] = [];
+  for (const value of values) {
+    const at = ends.findIndex((end) => end <= value);
+    ends[at === -1 ? ends.length : at] = value;
+  }
+  return ends.length;
+};
+
+const hasRepeatedSmallValueDrops = (values: readonly number[], stride: number): boolean => {
+  const falls = values.slice(stride).flatMap((value, index) => {
+    const before = values[index] ?? value;
+    return value === before ? [] : [value < before && value * 2 > before];
+  });
+  const third = Math.floor(falls.length / 3);
+  const isThroughout = [0, third, 2 * third].every((from) => falls.slice(from, from + third).includes(true));
+  return falls.length >= MIN_VALUE_CHANGES && isThroughout && falls.filter(Boolean).length * 4 >= falls.length;
+};
+
+/** Returns the config key whose selector yields series that are not counters, or null if there is no sign of that. */
+export const findNonCounterSelectorKey = (
+  sample: Sample | null | undefined,
+): 'requests' | 'failures' | 'histogram' | null => {
+  if (sample?.kind === 'buckets') return sample.buckets.some(isNonCounterSeries) ? 'histogram' : null;
+  if (sample?.kind !== 'counters') return null;
+  if (sample.requests.some(isNonCounterSeries)) return 'requests';
+  return sample.failures.some(isNonCounterSeries) ? 'failures' : null;
+};
+
+/**
+ * True if a counter drops more often than restarts explain. Two Prometheus replicas that respond in turn are ruled out,
+ * because with them every second point still rises.
+ */
+const hasUnexplainedCounterDrops = ({ points }: Series): boolean =>
+  [1, 2].every((stride) => {
+    const falls = points.filter(([, value], index) => value < (points[index - stride]?.[1] ?? 0)).length;
+    return falls >= Math.max(MAX_PROMETHEUS_REPLICAS, points.length / 8);
+  });
+
+/** Detects worker processes that share one metrics port, where each scrape returns the counters of only one worker. */
+export const checkMultiWorkerCounters = (where: string, history: Sample | null): Finding | null => {
+  if (history?.kind !== 'counters' || findNonCounterSelectorKey(history) !== null) return null;
+  if (!history.requests.some(hasUnexplainedCounterDrops)) return null;
+  return createFinding(
+    'counter-several-workers',
+    where,
+    "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
+    "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
+  );
+};

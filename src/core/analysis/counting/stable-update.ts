@@ -1,0 +1,53 @@
+// Finds the period in which stable's series mix requests to its old and its new version.
+
+import { FAILED_KEY, REQUESTS_KEY, sumCountsOverHttpRoutes } from '../../../base/model/readings.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { type EventRate, scoreHigherRate } from '../comparison/poisson.ts';
+import { getVersionUnderTest } from '../metric-state.ts';
+
+/**
+ * The period in which stable's pods are updated. Stable's series may still count requests to the old version until
+ * `to`. A pod that appears after `from` runs the new version.
+ */
+export interface StableUpdateWindow {
+  readonly from: Ms;
+  readonly to: Ms;
+}
+
+/** The log-likelihood ratio at which the old version counts as failing more often than the canary did. */
+const MIN_LOG_ODDS_OF_FIX = Math.log(5);
+
+const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
+  if (counts === undefined) return true;
+  const toRate = (version: VersionRole): EventRate => ({
+    events: sumCountsOverHttpRoutes(counts[version], FAILED_KEY),
+    exposure: sumCountsOverHttpRoutes(counts[version], REQUESTS_KEY),
+  });
+  return scoreHigherRate(toRate('stable'), toRate('canary'), 1) >= MIN_LOG_ODDS_OF_FIX;
+};
+
+/**
+ * Returns the period in which stable's series may mix the old and the new version, or null if they cannot. The first
+ * scrape after stable's update still contains the old version's last requests. If the release is a fix, their failures
+ * would be blamed on the new version.
+ */
+export const findStableUpdateWindow = (
+  rollout: Rollout,
+  metric: MetricState,
+  arm: VersionRole,
+): StableUpdateWindow | null => {
+  const { committedAt, stage, plan } = rollout;
+  if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
+  if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
+  // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They
+  // cannot make the new version look bad unless the old one failed more often.
+  if (!isStableUpdatedUnderTraffic(plan) && !mayOldVersionFailMoreOften(metric)) return null;
+  // Only the first stage after stable's update can see the old version's requests. That is normally `return-some`.
+  // Without a router that stage does not exist, so the current stage counts as the first.
+  const isFirstStageAfterUpdate =
+    hasStageFlag(stage, 'isFirstTrafficReturn') || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
+  return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;
+};

@@ -1,0 +1,191 @@
+// Counts the requests that each version served in each step, over exactly the same time range.
+
+import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import type { StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import type { EvidenceSpec } from '../comparison/verdict.ts';
+
+const MAX_STORED_STEPS = 20;
+const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, due: 0, answered: 0 };
+/**
+ * The canary still counts as idle while it serves at most this share of its expected requests, which may be probes that
+ * were not subtracted.
+ */
+const MAX_STRAY_REQUEST_SHARE = 0.03;
+
+/** Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods. */
+export const listFirstPodScrapeTimes = (
+  { plan: { target } }: Rollout,
+  { cursors }: MetricState,
+  version: VersionRole,
+): readonly Ms[] => {
+  const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
+  return Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(keyPrefix) ? [at] : []));
+};
+
+/**
+ * Returns the share of a version's ready pods for which the metric has counts. Returns 1 if its series do not name
+ * those pods, because the share is then unknown.
+ */
+export const computeScrapedPodShare = (rollout: Rollout, metric: MetricState, version: VersionRole): number => {
+  const scrapedPods = listFirstPodScrapeTimes(rollout, metric, version).length;
+  return scrapedPods === 0 ? 1 : Math.min(1, scrapedPods / (rollout.observation?.[version]?.ready ?? 0));
+};
+
+interface WeightPeriod {
+  readonly step: number;
+  readonly from: Ms;
+  readonly to: Ms;
+  /** The canary's weight, from 0 to 1. */
+  readonly weight: number;
+}
+
+/**
+ * Lists the period during which each weight applied. The periods before the first step, after the last step and
+ * during a recheck have the step -1.
+ */
+const listCanaryWeightTimeRanges = ({ steps, phase, traffic, rechecks = [] }: Rollout): readonly WeightPeriod[] => {
+  const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
+  const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
+  let periods: readonly WeightPeriod[] = [
+    { step: -1, from: 0, to: starts[0] ?? 0, weight: 0 },
+    ...steps.map(({ weight }, step) => ({
+      step,
+      from: starts[step] ?? 0,
+      to: starts[step + 1] ?? end,
+      weight: weight / ALL_TRAFFIC,
+    })),
+    { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.wanted.canary === ALL_TRAFFIC) },
+  ];
+  for (const { since, restoredAt } of rechecks) {
+    const until = restoredAt ?? Number.POSITIVE_INFINITY;
+    const remainingPeriods = periods.flatMap((period) => [
+      { ...period, to: Math.min(period.to, since) },
+      { ...period, from: Math.max(period.from, until) },
+    ]);
+    periods = [...remainingPeriods, { step: -1, from: since, to: until, weight: 0 }].filter(
+      ({ from, to }) => to > from,
+    );
+  }
+  return periods;
+};
+
+const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPeriod, 'from' | 'to'>): Ms =>
+  Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
+
+/**
+ * Estimates a version's requests in a time range with one canary weight. A scrape interval that spans two weights is
+ * split in proportion to the traffic that each weight would send.
+ */
+const estimateRequestsInTimeRange = (
+  readings: readonly ScrapeReading[],
+  version: VersionRole,
+  slice: WeightPeriod,
+  periods: readonly WeightPeriod[],
+): number => {
+  const computeExposure = (reading: ScrapeReading, period: WeightPeriod): number =>
+    computeOverlapMs(reading, period) * (version === 'canary' ? period.weight : 1 - period.weight);
+  return readings.reduce((sum, reading) => {
+    const sliceExposure = computeExposure(reading, slice);
+    return sliceExposure === 0
+      ? sum
+      : sum +
+          (reading.requests * sliceExposure) /
+            periods.reduce((total, period) => total + computeExposure(reading, period), 0);
+  }, 0);
+};
+
+/** Returns the time up to which all live scrape targets have been counted. */
+const getTimeAllTargetsWereScraped = (readings: readonly ScrapeReading[], scrapeMs: Ms): Ms => {
+  const lastScrapeTimes = [...new Map(readings.map(({ pod, to }) => [pod, to])).values()];
+  return Math.min(...lastScrapeTimes.filter((at) => Math.max(...lastScrapeTimes) - at <= 2 * scrapeMs));
+};
+
+/** With sticky sessions, one quiet client may be all that the canary has. It is then idle only up to one request in this time. */
+const STICKY_STRAY_REQUEST_INTERVAL_MS: Ms = 30_000;
+
+const isCanaryStillIdle = ({ answered, due, ms }: TrafficCounts['silence'], isSticky: boolean): boolean =>
+  answered <= Math.max(0.5, MAX_STRAY_REQUEST_SHARE * due) &&
+  (!isSticky || answered <= 1 + ms / STICKY_STRAY_REQUEST_INTERVAL_MS);
+
+const addRequestsToStepTraffic = (
+  before: TrafficCounts,
+  slice: WeightPeriod,
+  { canary, stable }: Readonly<Record<VersionRole, number>>,
+  isSticky: boolean,
+): TrafficCounts => {
+  const { step, weight } = slice;
+  const ms = slice.to - slice.from;
+  const existing: StepTraffic = before.steps.find((entry) => entry.step === step) ?? {
+    step,
+    ms: 0,
+    canary: 0,
+    stable: 0,
+  };
+  const next = { step, ms: existing.ms + ms, canary: existing.canary + canary, stable: existing.stable + stable };
+  const silence = {
+    ms: before.silence.ms + ms,
+    due: before.silence.due + (stable * weight) / (1 - weight),
+    answered: before.silence.answered + canary,
+  };
+  return {
+    ...before,
+    steps: [...before.steps.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS),
+    silence: isCanaryStillIdle(silence, isSticky) ? silence : NO_SILENCE,
+  };
+};
+
+/**
+ * Adds the new requests of a preset's error metric to each step's totals for canary and stable. It counts only up to
+ * the time until which all targets have been scraped.
+ */
+export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
+  const { canary = [], stable = [] } = metric.recent?.readings ?? {};
+  const { engine, target, timings } = rollout.plan;
+  // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
+  // status, which is some seconds late.
+  const isApplicable = spec.kind === 'counted' && spec.signals !== undefined && engine === undefined;
+  if (
+    !isApplicable ||
+    metric.subject !== 'canary' ||
+    isCountingMatchedUserTraffic(rollout) ||
+    canary.length === 0 ||
+    stable.length === 0
+  )
+    return metric;
+  // Full load is compared with the last step, so a scrape that spans both must not lower that step's counts.
+  if (rollout.phase === 'promoting' && rollout.traffic.wanted.canary === ALL_TRAFFIC) return metric;
+  // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
+  // scrape, so the canary would otherwise appear to serve too few.
+  if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
+  const until = Math.min(
+    getTimeAllTargetsWereScraped(canary, timings.counterMs),
+    getTimeAllTargetsWereScraped(stable, timings.counterMs),
+  );
+  const before = metric.traffic ?? { until: 0, steps: [], silence: NO_SILENCE };
+  const from = Math.max(before.until, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
+  // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
+  const newest = Math.max(canary.at(-1)?.to ?? 0, stable.at(-1)?.to ?? 0);
+  if (until <= from || (metric.traffic === undefined && newest < from + timings.counterMs)) return metric;
+  const periods = listCanaryWeightTimeRanges(rollout);
+  const traffic = periods
+    .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(until, period.to) }))
+    .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
+    .reduce(
+      (accumulated, slice) =>
+        addRequestsToStepTraffic(
+          accumulated,
+          slice,
+          {
+            canary: estimateRequestsInTimeRange(canary, 'canary', slice, periods),
+            stable: estimateRequestsInTimeRange(stable, 'stable', slice, periods),
+          },
+          hasStickySessions(target),
+        ),
+      before,
+    );
+  return { ...metric, traffic: { ...traffic, until } };
+};

@@ -1,0 +1,64 @@
+// Counts the requests from which a step's observed traffic share is computed.
+
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { MetricState } from '../../../base/model/rollout.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { NO_PENDING_SHARE } from '../metric-state.ts';
+import { sumScrapedRequestsAndFailures } from './counting.ts';
+import type { CountingGap } from './increments.ts';
+
+const NO_TIME: Readonly<Record<VersionRole, Ms>> = { stable: 0, canary: 0 };
+
+/** Returns how long a version's pods were counted, averaged over the pods. */
+const computeMeanScrapedMsPerPod = (verifiedReadings: readonly ScrapeReading[], pods: number): Ms => {
+  const spans = new Map<string | null, readonly [from: Ms, to: Ms]>();
+  for (const { pod, from, to } of verifiedReadings) {
+    const [first, last] = spans.get(pod) ?? [from, to];
+    spans.set(pod, [Math.min(first, from), Math.max(last, to)]);
+  }
+  return [...spans.values()].reduce((totalMs, [from, to]) => totalMs + to - from, 0) / Math.max(1, pods);
+};
+
+/**
+ * Adds the pending requests to the canary's observed traffic share, which needs both versions counted over the same
+ * time. While one version's counts have a gap, the requests stay pending. They are discarded if the gap can never be
+ * filled.
+ */
+export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly CountingGap[]): MetricState => {
+  const { share, shareScrapes, shareMs, unshared } = metric;
+  const { ms = NO_TIME } = unshared;
+  if (gaps.includes('lost')) return { ...metric, unshared: NO_PENDING_SHARE };
+  if (gaps.includes('open')) return metric;
+  return {
+    ...metric,
+    share: { stable: share.stable + unshared.stable, canary: share.canary + unshared.canary },
+    shareScrapes: shareScrapes + unshared.scrapes,
+    shareMs: shareMs && { stable: shareMs.stable + ms.stable, canary: shareMs.canary + ms.canary },
+    unshared: NO_PENDING_SHARE,
+  };
+};
+
+/**
+ * Records one version's requests and scrapes, from which the observed traffic share is computed. Pods are scraped at
+ * different moments, so scrapes are counted per pod and not by distinct timestamps.
+ */
+export const recordRequestsForTrafficShare = (
+  { unshared, quietScrapes }: MetricState,
+  version: VersionRole,
+  verifiedReadings: readonly ScrapeReading[],
+  pods: number,
+  scrapesByPod: readonly number[],
+): Pick<MetricState, 'unshared' | 'quietScrapes'> => {
+  const { requests } = sumScrapedRequestsAndFailures(verifiedReadings);
+  const { ms = NO_TIME } = unshared;
+  const pendingShare = {
+    ...unshared,
+    [version]: unshared[version] + requests,
+    ms: { ...ms, [version]: ms[version] + computeMeanScrapedMsPerPod(verifiedReadings, pods) },
+  };
+  if (version === 'stable' || verifiedReadings.length === 0) return { unshared: pendingShare, quietScrapes };
+  return {
+    unshared: { ...pendingShare, scrapes: unshared.scrapes + Math.max(...scrapesByPod) },
+    quietScrapes: requests > 0 ? 0 : quietScrapes + Math.min(...scrapesByPod),
+  };
+};

@@ -1,0 +1,455 @@
+import type {
+  Detection,
+  Forecast,
+  ForecastAdvice,
+  MetricForecast,
+  MetricPowerAnalysis,
+  RegressionFactor,
+  TotalFailureCost,
+} from '../../../base/model/forecast.ts';
+import type { Evidence } from '../../../base/model/metric.ts';
+import type { Calibration, Plan, PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { Sample } from '../../../base/model/sample.ts';
+import { type BasisPoints, type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
+import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from '../comparison/evidence.ts';
+import {
+  analyseMetrics,
+  buildEvidenceSettings,
+  type EvidenceSpec,
+  getMetricCalibration,
+} from '../comparison/verdict.ts';
+import { DIRECT_SCRAPE_INTERVAL_MS } from '../counting/direct-scrape.ts';
+import { findDelayedMetricsProviderToAwait } from '../counting/planned-buckets.ts';
+import { listPodCountsPerScrapeInterval } from '../service/history.ts';
+import { withoutProbesInHistory } from '../service/user-history.ts';
+import { computeMinStepDuration } from '../thresholds/query-windows.ts';
+import { type MetricHistory, runBacktest } from './backtest.ts';
+
+// Computes the power analysis and the A/A backtest of a plan from stable's history.
+
+/** The forecast's data for one metric that uses the sequential test and has a history on stable. */
+interface ForecastInput {
+  readonly history: MetricHistory;
+  readonly profile: TrafficProfile;
+  readonly powerAnalysis: MetricPowerAnalysis;
+}
+
+/**
+ * Forecasts a plan's sensitivity and false positives. `samples` is stable's history over `askedMs`, from
+ * `MetricsProvider.readHistory`. Returns null if no metric uses the sequential test, or with `route: selector`.
+ */
+export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
+  const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
+  // The forecast models versions that share the traffic, which they never do with `route: selector`.
+  if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
+  const schedule = buildForecastSchedule(plan);
+
+  const metrics: MetricForecast[] = [];
+  const inputs: ForecastInput[] = [];
+  for (const spec of analysed) {
+    const { name, dryRun } = spec;
+    const input = forecastMetric(plan, schedule, spec, samples);
+    if (input.ok) {
+      inputs.push(input.value);
+      metrics.push({ name, dryRun, ...input.value.powerAnalysis });
+    } else metrics.push({ name, dryRun, kind: 'unknown', why: input.problem });
+  }
+  if (inputs.length === 0) return { askedMs, metrics, placebo: null, advice: [] };
+
+  const backtest = runBacktest(
+    inputs.map(({ history }) => history),
+    { steps: schedule.steps, sampleMs: plan.timings.sampleMs, judgement: schedule.judgement },
+  );
+  const { granularity, unit } = plan.abilities;
+  const limits = { granularity: unit === 'requests' ? granularity : null, timeoutMs: plan.timings.timeoutMs };
+  const firstDeciding = inputs.find(({ history }) => !history.spec.dryRun);
+  const advice = firstDeciding === undefined ? [] : suggestPlanChanges(firstDeciding.profile, schedule, limits);
+  return { askedMs, metrics, placebo: backtest, advice };
+};
+
+const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
+  steps: plan.steps.map(({ weight }, index) => ({ share: weight / 10_000, ms: computeMinStepDuration(plan, index) })),
+  judgement: plan.judgement,
+  sampleMs: plan.timings.sampleMs,
+  scrapeMs: plan.timings.minWindowMs / 4,
+  ...getTimingsOfDelayedProvider(plan),
+  ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.ahead?.metrics.includes(name)) && {
+    sampleMs: DIRECT_SCRAPE_INTERVAL_MS,
+    scrapeMs: DIRECT_SCRAPE_INTERVAL_MS,
+  }),
+});
+
+/**
+ * If one metrics provider reports late and in time buckets, the forecast assumes that timing for all metrics. It then
+ * never promises a faster detection than the rollout can deliver.
+ */
+const getTimingsOfDelayedProvider = (plan: Plan): Partial<ForecastSchedule> => {
+  const provider = findDelayedMetricsProviderToAwait({
+    ...plan,
+    metrics: plan.metrics.filter(({ kind }) => kind === 'counted'),
+  });
+  return provider === null
+    ? {}
+    : { sampleMs: provider.bucketMs, scrapeMs: provider.bucketMs, delayMs: provider.delayMs };
+};
+
+type NoForecastReason = Extract<MetricForecast, { readonly kind: 'unknown' }>['why'];
+
+const forecastMetric = (
+  plan: Plan,
+  schedule: ForecastSchedule,
+  spec: EvidenceSpec,
+  samples: readonly Sample[],
+): Result<ForecastInput, NoForecastReason> => {
+  const sample = samples.find(({ metric, arm }) => metric === spec.name && arm === 'stable');
+  if (sample?.kind === 'error') return problem({ kind: 'error', message: sample.message });
+  if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return problem({ kind: 'empty' });
+  const calibration = getMetricCalibration(plan.judgement, spec.name);
+  const history = buildMetricHistory(spec, calibration, withoutProbesInHistory(sample, spec.signals));
+  const [mainStream] = history.streams;
+  if (mainStream === undefined) return problem({ kind: 'bounds' });
+  if (mainStream.ticks.length === 0) return problem({ kind: 'empty' });
+  const from = mainStream.ticks.reduce((earliest, tick) => Math.min(earliest, tick.from), Number.POSITIVE_INFINITY);
+  const to = mainStream.ticks.reduce((latest, tick) => Math.max(latest, tick.to), 0);
+  const requests = mainStream.ticks.reduce((sum, tick) => sum + tick.requests, 0);
+  if (requests === 0 || to <= from) return problem({ kind: 'idle' });
+  const rates = history.streams.map(({ bound, ticks }) => {
+    const failures = ticks.reduce((sum, tick) => sum + tick.failures, 0);
+    return { bound, failures, failureRatio: Math.min(1, failures / requests) };
+  });
+  const requestsPerSecond = (1000 * requests) / (to - from);
+  const profile: TrafficProfile = { spec, calibration, requestsPerSecond, rates };
+  const { phi, tolerance } = calibration;
+  const unit = spec.kind === 'latency' ? spec.unit : null;
+  const historyStats = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
+  return ok({
+    history,
+    profile,
+    powerAnalysis: { kind: 'known', ...historyStats, ...forecastDetectionTimesAndFailedRequests(profile, schedule) },
+  });
+};
+
+const forecastDetectionTimesAndFailedRequests = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+): Pick<MetricPowerAnalysis, 'steps' | 'whole' | 'cost'> => ({
+  steps: schedule.steps.map(({ share, ms }, index) => ({
+    weight: Math.round(share * 10_000),
+    ms,
+    sights: estimateDetectionTimes(profile, schedule, index, index),
+  })),
+  whole: estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
+  cost: estimateCostOfFullyBrokenCanary(profile, schedule),
+});
+
+const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): MetricHistory => ({
+  spec,
+  calibration,
+  streams: (spec.kind === 'counted' ? [null] : calibration.bounds).map((bound) => ({
+    bound,
+    ticks: listPodCountsPerScrapeInterval(sample, bound),
+  })),
+});
+
+// The following functions suggest plan changes that would detect regressions sooner or at less cost.
+
+interface AdviceLimits {
+  /** The smallest weight that the router can express. Null if traffic is split by pod count instead of by request. */
+  readonly granularity: BasisPoints | null;
+  readonly timeoutMs: Ms;
+}
+
+/**
+ * The suggested first weight aims at this many canary requests per poll, so that the first poll detects a bad release.
+ */
+const REQUESTS_PER_POLL = 20;
+const MIN_FIRST_WEIGHT: BasisPoints = 100;
+const MAX_FIRST_WEIGHT: BasisPoints = 500;
+const HALF_A_PERCENT: BasisPoints = 50;
+/** A plan change is only suggested if it saves at least this many failed requests. */
+const MIN_SAVED_REQUESTS = 10;
+const INTERVAL_MULTIPLIERS = [1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60];
+/** A longer interval is only suggested if the rollout stays within this time, because users would not wait longer. */
+const MAX_SUGGESTED_ROLLOUT_MS: Ms = 2 * 3_600_000;
+const SECOND: Ms = 1_000;
+
+const suggestPlanChanges = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  limits: AdviceLimits,
+): readonly ForecastAdvice[] =>
+  [
+    suggestFirstWeight(profile, schedule, limits),
+    suggestLongerInterval(profile, schedule, limits),
+    suggestDirectScraping(profile, schedule),
+  ].filter((advice) => advice !== null);
+
+const suggestFirstWeight = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  { granularity }: AdviceLimits,
+): ForecastAdvice | null => {
+  const [first, second] = schedule.steps;
+  if (granularity === null || first === undefined) return null;
+  const perPoll = (profile.requestsPerSecond * schedule.sampleMs) / 1000;
+  const share = Math.min(MAX_FIRST_WEIGHT, Math.max(MIN_FIRST_WEIGHT, (10_000 * REQUESTS_PER_POLL) / perPoll));
+  const unit = Math.max(granularity, HALF_A_PERCENT);
+  const weight = Math.ceil(share / unit) * unit;
+  if (weight >= (second?.share ?? 1) * 10_000) return null;
+  const [now, better] = [
+    estimateCostOfFullyBrokenCanary(profile, schedule),
+    estimateCostOfFullyBrokenCanary(profile, {
+      ...schedule,
+      steps: [{ ...first, share: weight / 10_000 }, ...schedule.steps.slice(1)],
+    }),
+  ];
+  return now !== null && better !== null && savesManyFailedRequests(now, better)
+    ? { kind: 'first-weight', weight, now, better }
+    : null;
+};
+
+const savesManyFailedRequests = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): boolean =>
+  improvedCost.requests <= currentCost.requests / 2 &&
+  currentCost.requests - improvedCost.requests >= MIN_SAVED_REQUESTS;
+
+/**
+ * Suggests a step interval that is long enough to detect a doubled failure rate. If the rollout would then take too
+ * long, it aims at five times the rate instead.
+ */
+const suggestLongerInterval = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  { timeoutMs }: AdviceLimits,
+): ForecastAdvice | null => {
+  const [first] = schedule.steps;
+  if (first === undefined || profile.rates.every(({ failureRatio }) => failureRatio === 0)) return null;
+  const now = findSmallestDetectableRegression(estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1));
+  const totalMs = schedule.steps.reduce((sum, { ms }) => sum + ms, 0);
+  const multipliers = INTERVAL_MULTIPLIERS.filter(
+    (times) => totalMs * times <= Math.min(timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS),
+  );
+  for (const goal of [2, 5]) {
+    if (now !== null && now <= goal) return null;
+    for (const times of multipliers) {
+      const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * times }));
+      const better = findSmallestDetectableRegression(
+        estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1),
+      );
+      if (better !== null && better <= goal) return { kind: 'interval', times, firstMs: first.ms * times, now, better };
+    }
+  }
+  return { kind: 'little-traffic', worse: 5 };
+};
+
+const findSmallestDetectableRegression = (detections: readonly Detection[]): number | null => {
+  const regression = detections.find(({ isSure, ms }) => isSure && ms !== null)?.worse ?? null;
+  return regression === 'all' ? null : regression;
+};
+
+const suggestDirectScraping = (profile: TrafficProfile, schedule: ForecastSchedule): ForecastAdvice | null => {
+  if (schedule.scrapeMs < 5 * SECOND) return null;
+  const [now, better] = [
+    estimateCostOfFullyBrokenCanary(profile, schedule),
+    estimateCostOfFullyBrokenCanary(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
+  ];
+  return now !== null && better !== null && savesManyFailedRequests(now, better)
+    ? { kind: 'sooner', now, better }
+    : null;
+};
+
+// The power analysis below estimates which regressions a plan detects, and when.
+
+/** A metric with stable's request rate and failure ratios. */
+export interface TrafficProfile {
+  readonly spec: EvidenceSpec;
+  readonly calibration: Calibration;
+  /** The request rate of both versions together. */
+  readonly requestsPerSecond: number;
+  /** Stable's failure ratio from 0 to 1. A latency metric has one entry for each bound. */
+  readonly rates: readonly { readonly bound: number | null; readonly failureRatio: number }[];
+}
+
+export interface ForecastSchedule {
+  /** The steps of the plan. `share` is the canary's share of all requests, from 0 to 1. */
+  readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
+  readonly judgement: PlannedAnalysis;
+  /** The time between two polls of the metrics. `scrapeMs` is the time between two scrapes. */
+  readonly sampleMs: Ms;
+  readonly scrapeMs: Ms;
+  /** The reporting delay of a metrics provider with time buckets. Unset if there is no such provider. */
+  readonly delayMs?: Ms;
+}
+
+const REGRESSION_SIZES: readonly RegressionFactor[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
+
+/** In nine of ten releases, the failure count stays above its mean minus this many standard deviations. */
+const Z_SCORE_90_PERCENT = 1.28;
+const RESOLUTION_MS: Ms = 100;
+
+/**
+ * Estimates when regressions that start in step `first` are detected, up to the end of step `last`. The real analysis
+ * is run on both versions' expected counts, which may be fractional.
+ *
+ * Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
+ * the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
+ * ratio of the alternative r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi.
+ *
+ * When this expected evidence score reaches the threshold with at least three failures, half of real releases have
+ * reached it too. The score is a sum of exponentials, and so convex in time. It crosses the threshold once, and
+ * bisection finds that time. To check for 90% power, the canary's failures are lowered by 1.28 standard deviations,
+ * each sqrt(phi k (1-p)).
+ */
+export const estimateDetectionTimes = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  first: number,
+  last: number,
+): readonly Detection[] =>
+  listPossibleRegressions(profile).map((worse) => ({
+    worse,
+    ms: estimateTimeToRollback(profile, schedule, { worse, first, last, zScore: 0 }, schedule.scrapeMs / 2),
+    isSure:
+      estimateTimeToRollback(
+        profile,
+        schedule,
+        { worse, first, last, zScore: Z_SCORE_90_PERCENT },
+        schedule.scrapeMs / 2,
+      ) !== null,
+  }));
+
+/** If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast. */
+const listPossibleRegressions = ({ rates }: TrafficProfile): readonly RegressionFactor[] => {
+  const maxFailureRatio = Math.max(0, ...rates.map(({ failureRatio }) => failureRatio));
+  return REGRESSION_SIZES.filter((worse) => worse === 'all' || (maxFailureRatio > 0 && maxFailureRatio * worse < 1));
+};
+
+/**
+ * Estimates the time and requests until a canary that fails every request is rolled back. Returns null if the plan ends
+ * first.
+ */
+export const estimateCostOfFullyBrokenCanary = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+): TotalFailureCost | null => {
+  const totalFailure: SimulatedRegression = { worse: 'all', first: 0, last: schedule.steps.length - 1, zScore: 0 };
+  const ms = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs / 2);
+  if (ms === null) return null;
+  const worstCaseMs = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs) ?? ms;
+  return {
+    ms,
+    requests: estimateCanaryRequests(profile, schedule, ms),
+    mostRequests: estimateCanaryRequests(profile, schedule, worstCaseMs),
+  };
+};
+
+const estimateCanaryRequests = ({ requestsPerSecond }: TrafficProfile, { steps }: ForecastSchedule, ms: Ms): number => {
+  let remainingMs = ms;
+  return steps.reduce((sum, step) => {
+    const stepMs = Math.min(remainingMs, step.ms);
+    remainingMs -= stepMs;
+    return sum + (requestsPerSecond * step.share * stepMs) / 1000;
+  }, 0);
+};
+
+interface SimulatedRegression {
+  readonly worse: RegressionFactor;
+  readonly first: number;
+  readonly last: number;
+  readonly zScore: number;
+}
+
+/**
+ * Returns the time until a regression causes a rollback, or null if it is not detected. Data is `lag` old when it is
+ * polled, and polls are `sampleMs` apart.
+ */
+const estimateTimeToRollback = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  regression: SimulatedRegression,
+  lag: Ms,
+): Ms | null => {
+  const totalMs = schedule.steps.slice(regression.first, regression.last + 1).reduce((sum, { ms }) => sum + ms, 0);
+  const isDetectedBy = (ms: Ms): boolean => wouldRollBackRegression(profile, schedule, regression, ms);
+  if (!isDetectedBy(totalMs)) return null;
+  let [low, high] = [0, totalMs];
+  while (high - low > RESOLUTION_MS) {
+    const middle = (low + high) / 2;
+    if (isDetectedBy(middle)) high = middle;
+    else low = middle;
+  }
+  const pollMs = Math.ceil((high + lag) / schedule.sampleMs) * schedule.sampleMs + (schedule.delayMs ?? 0);
+  return pollMs > totalMs ? null : pollMs;
+};
+
+const wouldRollBackRegression = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  regression: SimulatedRegression,
+  ms: Ms,
+): boolean => {
+  const { spec, calibration, rates } = profile;
+  const healthyMs = schedule.steps.slice(0, regression.first).reduce((sum, step) => sum + step.ms, 0);
+  const streams = rates.map(({ bound, failureRatio }) => ({
+    bound,
+    pending: { stable: null, canary: null },
+    total: ZERO_COUNTS_BY_VERSION,
+    evidence: simulateExpectedEvidence(profile, schedule, regression, { bound, failureRatio }, healthyMs + ms),
+  }));
+  const [verdict] = analyseMetrics([{ spec, state: { streams, step: ZERO_COUNTS_BY_VERSION, failuresByPod: {} } }], {
+    judgement: { ...schedule.judgement, metrics: { [spec.name]: calibration } },
+    subject: 'canary',
+    steps: schedule.steps.length,
+    isHeldLongEnough: false,
+    isLast: false,
+    canaryPods: 1,
+  });
+  return verdict?.kind === 'failed';
+};
+
+const ZERO_COUNTS_BY_VERSION = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
+
+/**
+ * Builds the evidence that the expected counts give by the time `until`. One observation per step is enough, because
+ * the rates are constant within a step.
+ */
+const simulateExpectedEvidence = (
+  { spec, calibration, requestsPerSecond }: TrafficProfile,
+  schedule: ForecastSchedule,
+  { worse, first, zScore }: SimulatedRegression,
+  { bound, failureRatio }: TrafficProfile['rates'][number],
+  until: Ms,
+): Evidence => {
+  const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, bound);
+  const regressedRatio = worse === 'all' ? 1 : Math.min(1, failureRatio * worse);
+  const stepRequests = estimateRequestsPerStep(schedule, requestsPerSecond, until);
+  const expectedFailures = stepRequests.slice(first).reduce((sum, { canary }) => sum + canary * regressedRatio, 0);
+  const failureScale =
+    expectedFailures === 0
+      ? 1
+      : Math.max(0, 1 - zScore * Math.sqrt((calibration.phi * (1 - regressedRatio)) / expectedFailures));
+  let reference = ZERO_COUNTS;
+  return stepRequests.reduce((evidence, { canary, stable }, step) => {
+    const subject = {
+      requests: canary,
+      failures: canary * (step < first ? failureRatio : regressedRatio * failureScale),
+    };
+    const stableCounts = { requests: stable, failures: stable * failureRatio };
+    reference = { requests: reference.requests + stable, failures: reference.failures + stableCounts.failures };
+    const frozen = stable === 0 && canary > 0 ? computeFailureRatioUpperLimit(reference, calibration.phi) : null;
+    return updateEvidence(evidence, { step, subject, reference: stableCounts, frozen }, settings);
+  }, NO_EVIDENCE);
+};
+
+const estimateRequestsPerStep = (
+  { steps }: ForecastSchedule,
+  requestsPerSecond: number,
+  until: Ms,
+): readonly { readonly canary: number; readonly stable: number }[] => {
+  let remainingMs = until;
+  return steps.flatMap(({ share, ms }) => {
+    const stepMs = Math.min(remainingMs, ms);
+    remainingMs -= stepMs;
+    const requests = (requestsPerSecond * stepMs) / 1000;
+    return stepMs <= 0 ? [] : [{ canary: requests * share, stable: requests * (1 - share) }];
+  });
+};

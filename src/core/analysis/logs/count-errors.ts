@@ -1,0 +1,49 @@
+// Counts the error events that one container has logged since the last read.
+import type { PodLogCounts } from '../../../base/model/logs.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { findErrorEvents, parseLogLines } from './error-events.ts';
+
+/** Each read gets at most this many of a container's newest lines. */
+export const MAX_LINES_PER_READ = 2_000;
+/** A response of this size has probably been cut at the client's limit of 2 MiB. */
+const MIN_CUT_RESPONSE_BYTES = 1.9 * 1024 * 1024;
+
+export interface LogPeriod {
+  /** The time since the last read. */
+  readonly ms: Ms;
+  /** The timestamp of the newest line in the last read. It is null if that read did not include this container. */
+  readonly cursor: Ms | null;
+}
+
+/**
+ * Returns the `sinceSeconds` to request. A relative time works even if the clocks of runner and node differ. Consecutive
+ * reads overlap by a second, so that no line is lost, and the cursor removes the duplicates.
+ */
+export const computeSinceSeconds = ({ ms, cursor }: LogPeriod): number =>
+  Math.max(1, Math.ceil(ms / 1_000)) + (cursor === null ? 0 : 1);
+
+/**
+ * Returns the counts and the next cursor. Returns null if the response is not a log with timestamps, so that it is not
+ * mistaken for a log without errors.
+ */
+export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts & { readonly cursor: Ms }) | null => {
+  const lines = parseLogLines(log);
+  const stampedLines = lines.filter(({ at }) => at > 0);
+  if (lines.length > 0 && stampedLines.length === 0) return null;
+  const cursor = period.cursor ?? 0;
+  const newLines = stampedLines.filter(({ at }) => at > cursor);
+  const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
+  const newestAt = newLines.reduce((newest, { at }) => Math.max(newest, at), cursor);
+
+  let readMs = period.cursor === null ? computeSinceSeconds(period) * 1_000 : period.ms;
+  const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
+  if (isCut) readMs = Math.min(readMs, newestAt - (newLines[0]?.at ?? newestAt));
+  const coverage = Math.max(1, readMs) / Math.max(1, period.ms);
+  const errorLines = events.reduce((sum, event) => sum + event.lines, 0);
+  return {
+    errors: events.length / coverage,
+    otherLines: Math.max(0, newLines.length - errorLines),
+    coverage,
+    cursor: newestAt,
+  };
+};

@@ -1,0 +1,150 @@
+// Finds the error events in a container's log. An error message and its stack trace are one event.
+import type { Ms } from '../../../base/util/units.ts';
+
+const MAX_LINE_LENGTH = 2_000;
+
+const ANSI_COLOUR_CODES = /\p{Cc}\[[\d;]{0,20}m/gu;
+/**
+ * Matches a log level field such as `"level":"error"` or `level=info`, including the numeric levels of pino and bunyan.
+ */
+const LEVEL_FIELD_PATTERN = /(?:^|[\s{,".])(?:level|lvl|severity|levelname|loglevel|level_name|@l)"? ?[:=] ?"?(\w+)/i;
+/**
+ * The log levels that are recognised without a field name: as `ERROR`, `[error]`, a leading `error:`, or a word between
+ * tabs.
+ */
+const LEVEL_NAMES =
+  'trace|debug|info|notice|warn|warning|err|erro|error|fail|severe|crit|critical|alert|emerg|fatal|panic';
+const BARE_LEVEL_PATTERN = new RegExp(
+  `\\b(${LEVEL_NAMES.toUpperCase()}|INF|WRN|DBG)\\b|(?:^|[[\\t:])(${LEVEL_NAMES})[\\]\\t:]`,
+);
+/** Errors have the numbers 50 and 60 in pino and bunyan, and 400 to 600 in Monolog. */
+const ERROR_LEVEL_PATTERN = /^(?:err|fail|severe|crit|alert|emerg|fatal|d?panic|(?:[56]0|[456]00|550)$)/i;
+/** Matches the prefix of klog and glog, whose first letter is the level. */
+const KLOG_PREFIX_PATTERN = /^([IWEF])\d{4} /;
+/** Matches a line that names an exception or a crash, as language runtimes print it without a log level. */
+const EXCEPTION_PATTERN =
+  /^fatal error|^Exception in thread|^Unhandled exception| panicked at |http: panic serving |(?:Error|Exception)(?::| \[|$)|Fatal error:/;
+const PYTHON_TRACEBACK_PATTERN = /^(?:Traceback| {2}\+ Exception Group Traceback) \(most recent call last\):/;
+/** Matches the lines with which Java and Python join an exception to its cause. */
+const CAUSE_PATTERN = /^Caused by: |^During handling of the above exception|^The above exception was the direct cause/;
+/** A stack trace is written at once, so a line that comes this much later does not belong to it. */
+const MAX_TRACE_GAP_MS: Ms = 1_000;
+
+/**
+ * The kubelet's prefix for `timestamps=true`, in the node's time zone (k8s.io/cri-client 0.36.1, `logWriter.write` in
+ * pkg/logs/logs.go).
+ */
+const TIMESTAMP_PATTERN = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d{9})(Z|[+-]\d\d:\d\d) /;
+
+export interface LogLine {
+  /** When the line was written, by the node's clock and with fractions of a millisecond. It is 0 if unknown. */
+  readonly at: Ms;
+  readonly text: string;
+}
+
+export interface ErrorEvent extends LogLine {
+  /** The number of lines in the event. `text` has only its message and its exception. */
+  readonly lines: number;
+}
+
+/** A long line keeps its level field, because a JSON logger may write the level after the message. */
+const shortenLogLine = (text: string): string =>
+  text.length <= MAX_LINE_LENGTH
+    ? text
+    : `${text.slice(0, MAX_LINE_LENGTH)}${LEVEL_FIELD_PATTERN.exec(text)?.[0] ?? ''}`;
+
+export const parseLogLines = (log: string): readonly LogLine[] => {
+  const lines = log.split(/\r?\n/);
+  if (lines.at(-1) === '') lines.pop();
+  return lines.map((line) => {
+    const [prefix = '', seconds, fraction, zone] = TIMESTAMP_PATTERN.exec(line) ?? [];
+    return {
+      at: prefix === '' ? 0 : Math.max(0, Date.parse(`${seconds}${zone}`) + Number(fraction) * 1_000 || 0),
+      text: shortenLogLine(line.slice(prefix.length)).replace(ANSI_COLOUR_CODES, ''),
+    };
+  });
+};
+
+type LineKind = 'error' | 'below-error' | 'traceback' | 'exception' | 'cause' | 'indented' | 'blank' | 'plain';
+
+const findLogLevel = (text: string): string | undefined => {
+  const [, firstCapture, secondCapture] = LEVEL_FIELD_PATTERN.exec(text) ?? BARE_LEVEL_PATTERN.exec(text) ?? [];
+  return firstCapture ?? secondCapture;
+};
+
+/** The log level takes precedence over the message, so `level=info msg="0 ERROR"` is not an error. */
+const classifyLogLine = (text: string): LineKind => {
+  if (text.trim() === '') return 'blank';
+  if (PYTHON_TRACEBACK_PATTERN.test(text)) return 'traceback';
+  if (CAUSE_PATTERN.test(text)) return 'cause';
+  if (/^\s/.test(text)) return 'indented';
+  const [, klogLevel] = KLOG_PREFIX_PATTERN.exec(text) ?? [];
+  if (klogLevel !== undefined) return 'EF'.includes(klogLevel) ? 'error' : 'below-error';
+  const level = findLogLevel(text);
+  if (level !== undefined) return ERROR_LEVEL_PATTERN.test(level) ? 'error' : 'below-error';
+  return EXCEPTION_PATTERN.test(text) ? 'exception' : 'plain';
+};
+
+/** A log message, together with the lines that follow it, such as a stack trace. */
+interface LogRecord {
+  readonly first: LogLine;
+  readonly isError: boolean;
+  lines: number;
+  lastAt: Ms;
+  exception: string | null;
+  /**
+   * The part of a stack trace that may come next. A `trace` may follow a message with a log level. Python prints the
+   * `exception` after its frames. After that, there is `nothing` but frames and causes.
+   */
+  expects: 'trace' | 'exception' | 'nothing';
+}
+
+const startLogRecord = (line: LogLine, kind: LineKind): LogRecord => {
+  const isError = kind === 'error' || kind === 'exception' || kind === 'traceback';
+  const record: LogRecord = { first: line, isError, lines: 1, lastAt: line.at, exception: null, expects: 'nothing' };
+  if (kind === 'error' || kind === 'below-error') record.expects = 'trace';
+  if (kind === 'traceback') record.expects = 'exception';
+  return record;
+};
+
+/**
+ * A stack trace below a warning belongs to that warning, and is no error. The logger writes both at once. A later trace
+ * comes from the runtime, which prints uncaught exceptions without a level.
+ */
+const MAX_GAP_BELOW_WARNING_MS: Ms = 2;
+
+const doesLineContinueRecord = (record: LogRecord, { at }: LogLine, kind: LineKind): boolean => {
+  if (at - record.lastAt > MAX_TRACE_GAP_MS) return false;
+  if (kind === 'indented' || kind === 'blank' || kind === 'cause') return true;
+  if (record.expects === 'exception') return kind === 'exception' || kind === 'plain';
+  if (record.expects === 'nothing' || (kind !== 'exception' && kind !== 'traceback')) return false;
+  return record.isError || at - record.lastAt <= MAX_GAP_BELOW_WARNING_MS;
+};
+
+const addLineToRecord = (record: LogRecord, { at, text }: LogLine, kind: LineKind): void => {
+  record.lines += 1;
+  record.lastAt = at;
+  if (kind === 'traceback') record.expects = 'exception';
+  else if (kind === 'cause') record.expects = text.startsWith('Caused by') ? 'nothing' : 'trace';
+  else if (kind === 'exception' || kind === 'plain') {
+    record.exception = text;
+    record.expects = 'nothing';
+  }
+};
+
+export const findErrorEvents = (lines: readonly LogLine[]): readonly ErrorEvent[] => {
+  const records: LogRecord[] = [];
+  for (const line of lines) {
+    const kind = classifyLogLine(line.text);
+    const record = records.at(-1);
+    if (record !== undefined && doesLineContinueRecord(record, line, kind)) addLineToRecord(record, line, kind);
+    else records.push(startLogRecord(line, kind));
+  }
+  return records
+    .filter(({ isError }) => isError)
+    .map(({ first, exception, lines }) => ({
+      at: first.at,
+      text: exception === null ? first.text : `${first.text} … ${exception}`,
+      lines,
+    }));
+};

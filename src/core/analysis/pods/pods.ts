@@ -1,0 +1,142 @@
+import type { PlannedAnalysis } from '../../../base/model/plan.ts';
+import type { PodHealth } from '../../../base/model/pod-health.ts';
+import type { PodFailureCounts, PodsState, TrackedPod } from '../../../base/model/pods-state.ts';
+import { formatCount } from '../../../base/util/format.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from '../comparison/evidence.ts';
+import { formatEvidenceScore } from '../comparison/verdict-text.ts';
+import { DEFAULT_TOLERANCE } from '../service/overdispersion-estimate.ts';
+import { describeOomKill, findCanaryOnlyOomKill } from './oom-kills.ts';
+
+const POD_TEST_SETTINGS: EvidenceSettings = {
+  steps: 1,
+  tolerance: DEFAULT_TOLERANCE,
+  phi: 1,
+  ceiling: null,
+  floor: null,
+};
+/**
+ * Pod restarts are tested like failed requests, so each version is given its share of this made-up request count. Only
+ * the shares matter, but the count must exceed any number of pod failures.
+ */
+const NOMINAL_REQUEST_COUNT = 1e6;
+/**
+ * This many restarts of one canary pod count as a crash loop if stable had no restarts. The canary is then rolled back
+ * without waiting for the evidence score, which could take a dozen restarts at a high weight.
+ */
+const CRASH_LOOP_RESTARTS = 3;
+
+const NO_POD_FAILURES: PodFailureCounts = { pods: [], restarts: 0, unready: 0, end: '' };
+
+export const INITIAL_PODS_STATE: PodsState = {
+  at: 0,
+  isDue: false,
+  stable: NO_POD_FAILURES,
+  canary: NO_POD_FAILURES,
+  evidence: NO_EVIDENCE,
+};
+
+const countPodFailures = ({ restarts, unready }: PodFailureCounts): number => restarts + unready;
+
+/**
+ * Counts the restarts and readiness failures of a version's pods. A pod is only tracked once it has been ready, because
+ * many healthy pods restart while they wait for a sidecar or a database.
+ */
+const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHealth[]): PodFailureCounts => {
+  const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
+  const pods: TrackedPod[] = [];
+  let { restarts, unready, end } = before;
+  for (const { ends, createdAt: _createdAt, oomKills: _oomKills, ...pod } of observedPods) {
+    const previous = trackedPods.get(pod.name);
+    if (previous === undefined) {
+      if (pod.isReady) pods.push({ ...pod, restarted: 0, isDown: false });
+      continue;
+    }
+    // Containers of one pod that restart together count as one event.
+    const restartIncreases = pod.restarts.map((count, index) => count - (previous.restarts[index] ?? count));
+    const newRestarts = Math.max(0, ...restartIncreases);
+    const hasBecomeUnready =
+      newRestarts === 0 && previous.isReady && (!pod.isReady || pod.changed !== previous.changed);
+    // A crash first shows as an unready pod and later as a restart, so it must be counted only once.
+    unready += Number(hasBecomeUnready) - Number(newRestarts > 0 && previous.isDown);
+    restarts += newRestarts;
+    if (newRestarts > 0) end = ends[restartIncreases.indexOf(newRestarts)] ?? '';
+    pods.push({
+      ...pod,
+      restarted: previous.restarted + newRestarts,
+      isDown: !pod.isReady && newRestarts === 0 && (hasBecomeUnready || previous.isDown),
+    });
+  }
+  return { pods, restarts, unready, end };
+};
+
+/**
+ * Adds one poll of both versions' pod restarts and readiness failures to the evidence. The canary's expected share of
+ * them is the larger of its pod share and its traffic share (`share`, from 0 to 1). This is because some pod failures
+ * scale with the pod count, and others with traffic.
+ */
+export const updatePodHealthEvidence = (
+  state: PodsState,
+  podsByVersion: Readonly<Record<VersionRole, readonly PodHealth[]>>,
+  share: number,
+  at: Ms,
+): PodsState => {
+  const [stable, canary] = [
+    trackPodFailures(state.stable, podsByVersion.stable),
+    trackPodFailures(state.canary, podsByVersion.canary),
+  ];
+  const [canaryPodCount, stablePodCount] = [state.canary.pods.length, state.stable.pods.length];
+  const canaryShare = Math.max(share, canaryPodCount / Math.max(1, canaryPodCount + stablePodCount));
+  const subject = {
+    requests: canaryShare * NOMINAL_REQUEST_COUNT,
+    failures: countPodFailures(canary) - countPodFailures(state.canary),
+  };
+  const reference = {
+    requests: (1 - canaryShare) * NOMINAL_REQUEST_COUNT,
+    failures: countPodFailures(stable) - countPodFailures(state.stable),
+  };
+  const hasNewFailures = subject.failures + reference.failures > 0;
+  const evidence = hasNewFailures
+    ? updateEvidence(state.evidence, { step: 0, subject, reference, frozen: null }, POD_TEST_SETTINGS)
+    : state.evidence;
+  return { ...state, at, isDue: false, stable, canary, evidence };
+};
+
+const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
+
+const describeRestartsAndUnreadiness = ({ restarts, unready, end }: PodFailureCounts): string => {
+  const lastEnd = end === '' ? '' : ` (last: ${end})`;
+  const clauses: string[] = [];
+  if (restarts !== 0) clauses.push(`restarted ${formatTimesCount(restarts)}${lastEnd}`);
+  if (unready !== 0) clauses.push(`became unready ${formatTimesCount(unready)}`);
+  return clauses.length === 0 ? 'stayed up' : clauses.join(' and ');
+};
+
+/**
+ * Returns a text such as `canary pods restarted 3 times (last: OOMKilled), stable pods stayed up`, or null if no canary
+ * pod failed.
+ */
+export const describePodFailures = ({ canary, stable }: PodsState): string | null =>
+  countPodFailures(canary) === 0
+    ? null
+    : `canary pods ${describeRestartsAndUnreadiness(canary)}, stable pods ${describeRestartsAndUnreadiness(stable)}`;
+
+/** Explains why the canary's OOM kill, restarts or unreadiness require a rollback. Returns null if they do not. */
+export const findPodHealthRollbackReason = (
+  state: PodsState,
+  { rollbackOdds, minFailures }: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures'>,
+): string | null => {
+  const oomKill = findCanaryOnlyOomKill(state);
+  if (oomKill !== null) return describeOomKill(oomKill);
+  if (countPodFailures(state.canary) < minFailures) return null;
+  const crashLoopingPod =
+    state.stable.restarts === 0
+      ? state.canary.pods.find(({ restarted }) => restarted >= CRASH_LOOP_RESTARTS)
+      : undefined;
+  if (crashLoopingPod !== undefined)
+    return `${describePodFailures(state)}. Pod ${crashLoopingPod.name} is in a crash loop`;
+  const odds = computeEvidenceScore(state.evidence, POD_TEST_SETTINGS);
+  return odds < rollbackOdds
+    ? null
+    : `${describePodFailures(state)}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${rollbackOdds}`;
+};

@@ -1,0 +1,197 @@
+// Decides whether a finding against the canary needs a recheck before it causes a rollback.
+
+import { LATENCY_SUM_KEY, REQUESTS_KEY, type RouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
+import type { Doubt, Recheck, Symptom } from '../../../base/model/recheck.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { computePoissonLogLikelihoodRatio, scoreHigherRate } from '../comparison/poisson.ts';
+import {
+  computeObservedMs,
+  computeServiceRequestRate,
+  countAllRequests,
+  countSymptom,
+  sumScrapeReadings,
+  sumServiceCounts,
+  sumStableCounts,
+} from './symptom.ts';
+
+export type SymptomAssessment =
+  /** The evidence decides, without a recheck. */
+  | { readonly kind: 'certain' }
+  | { readonly kind: 'doubtful'; readonly doubt: Doubt }
+  /** The symptom continued in an earlier recheck, and has not grown since. */
+  | { readonly kind: 'explained' }
+  /** No scrape shows the service's current level yet, so the symptom can only hold the weight. */
+  | { readonly kind: 'unmeasured' }
+  /** The symptom is too small a part of the service's total for a recheck. A fault grows with the next weight. */
+  | { readonly kind: 'too-small' };
+
+/** A rollout rechecks at most this often. Any further finding causes a rollback. */
+const MAX_RECHECKS = 5;
+const MAX_RECHECK_MS: Ms = 2 * 60_000;
+/** A smaller rise of the service's total could also be the normal drift of real traffic. */
+const MIN_TOTAL_RISE = 1.2;
+/** A client that has only just begun hardly shows in the total yet. A recheck then looks for at least this rise. */
+const MIN_RECHECKED_RISE = 1.5;
+/** With this expected log-likelihood ratio, a symptom that continues is recognised in about 19 of 20 rechecks. */
+const MIN_EXPECTED_LOG_ODDS = 10;
+/** After a symptom continued at weight 0, the service must leave that level with this log-likelihood ratio. */
+const MIN_LOG_ODDS_OF_CHANGE = Math.log(100);
+/** With fewer recent requests, stable's healthy level is taken from the whole rollout. */
+const MIN_RECENT_STABLE_REQUESTS = 100;
+
+/**
+ * True if this run may take the canary's traffic away and give it back. Flagger and Argo Rollouts set their own
+ * weights, a selector switch moves all users at once, and `sweep` only samples the metrics.
+ */
+export const canRecheck = ({ plan, traffic, committedAt, checks, rechecks = [] }: Rollout): boolean =>
+  plan.engine === undefined &&
+  plan.target.selectors === undefined &&
+  plan.judgement.mode === 'decide' &&
+  traffic.wanted.canary > 0 &&
+  committedAt === null &&
+  !checks &&
+  rechecks.length < MAX_RECHECKS;
+
+/**
+ * Returns the length of the period that a recheck decides on. Three scrape intervals hold two whole ones for each
+ * scrape target. Hangs always get the longest time, because they change the request rate only a little.
+ */
+export const getRecheckDurationMs = ({ steps, timings }: Rollout['plan'], symptom: Symptom | undefined): Ms => {
+  const wantedMs = symptom?.signal === 'unanswered' ? MAX_RECHECK_MS : (steps[0]?.intervalMs ?? 0);
+  return Math.max(3 * timings.counterMs, Math.min(MAX_RECHECK_MS, wantedMs));
+};
+
+/** Returns the latest recheck in which this metric's signal continued at weight 0. */
+export const findExplainingRecheck = (
+  { rechecks = [] }: Rollout,
+  metric: string,
+  signal: Symptom['signal'],
+): Recheck | undefined =>
+  rechecks.findLast(
+    ({ doubt, reason, outcome }) => outcome === 'continued' && reason.metric === metric && doubt.signal === signal,
+  );
+
+/** Returns since when the canary has had its weight without a recheck. Infinity means that it still lacks it. */
+export const getLastRecheckEnd = ({ rechecks }: Rollout): Ms => {
+  const recheck = rechecks?.at(-1);
+  return recheck === undefined ? 0 : (recheck.restoredAt ?? Number.POSITIVE_INFINITY);
+};
+
+const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean =>
+  computeObservedMs(metric, getLastRecheckEnd(rollout), rollout.plan.timings.counterMs) > 0;
+
+/**
+ * Returns how much of a symptom's count makes one independent event. A sum of latencies is not a count of events. It
+ * varies as much as one, if the standard deviation of latency is twice its mean.
+ */
+const computeSymptomEventSize = (counts: RouteCounts, symptom: Symptom): number => {
+  if (symptom.countName !== LATENCY_SUM_KEY) return 1;
+  const mean = countSymptom(counts, symptom) / countSymptom(counts, { ...symptom, countName: REQUESTS_KEY });
+  return mean > 0 && Number.isFinite(mean) ? 4 * mean : 1;
+};
+
+/** A healthy level of 0 is raised, because one stray event at weight 0 would otherwise be infinite evidence. */
+export const getPositiveHealthyLevel = ({ healthy, degraded }: Doubt): number => Math.max(healthy, degraded / 20);
+
+const computeSymptomLevel = (counts: RouteCounts, symptom: Symptom): number =>
+  countSymptom(counts, symptom) / Math.max(1, countAllRequests(counts));
+
+/**
+ * Returns a symptom's rate in the service during a recheck and since then. Returns null until every pod has been scraped
+ * again, because the canary's scrapes would stand for the whole service.
+ */
+const compareWithRecheck = (rollout: Rollout, metric: MetricState, symptom: Symptom, baseline: RouteCounts) => {
+  const since = getLastRecheckEnd(rollout);
+  if (!wasScrapedSinceRecheck(rollout, metric)) return null;
+  const eventSize = computeSymptomEventSize(baseline, symptom);
+  const toRate = (counts: RouteCounts) => ({
+    events: countSymptom(counts, symptom) / eventSize,
+    exposure: countAllRequests(counts),
+  });
+  return { before: toRate(baseline), current: toRate(sumServiceCounts(metric, ({ from }) => from >= since)) };
+};
+
+/** True if an earlier recheck showed that the service has this much of the symptom without the canary. */
+export const isSymptomExplained = (rollout: Rollout, metric: MetricState, symptom: Symptom): boolean => {
+  const baseline = findExplainingRecheck(rollout, metric.name, symptom.signal)?.baseline?.counts;
+  if (baseline === undefined) return false;
+  const rates = compareWithRecheck(rollout, metric, symptom, baseline);
+  return rates === null || scoreHigherRate(rates.current, rates.before, MIN_TOTAL_RISE) < MIN_LOG_ODDS_OF_CHANGE;
+};
+
+/** True if the client or incident that a recheck found has gone, so that it no longer explains anything. */
+export const hasOtherCauseEnded = (rollout: Rollout, metric: MetricState, { doubt, baseline }: Recheck): boolean => {
+  if (baseline === null || doubt.signal === 'unanswered') return false;
+  const rates = compareWithRecheck(rollout, metric, doubt, baseline.counts);
+  return rates !== null && scoreHigherRate(rates.before, rates.current, MIN_TOTAL_RISE) >= MIN_LOG_ODDS_OF_CHANGE;
+};
+
+/**
+ * True if a scrape shows the service's current level. At full load, scrapes of the last step would dilute a symptom.
+ * The canary's newest scrapes always count, because those of an idle stable have no requests.
+ */
+const isCurrentScrape = ({ traffic, plan, stage }: Rollout, metric: MetricState, scrape: ScrapeReading): boolean => {
+  if (traffic.wanted.canary < ALL_TRAFFIC) return true;
+  if (stage.verifiedAt !== null && scrape.from >= stage.verifiedAt) return true;
+  return scrape.to > (metric.recent?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterMs / 2;
+};
+
+const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCounts =>
+  sumServiceCounts(
+    metric,
+    (scrape) => isCurrentScrape(rollout, metric, scrape) && scrape.from >= getLastRecheckEnd(rollout),
+  );
+
+const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
+  // During a recheck, stable also had the canary's clients.
+  const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
+  const recentStable = sumScrapeReadings(metric.recent?.readings.stable.filter(isAfterRecheck) ?? []);
+  const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
+  const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
+  return {
+    ...symptom,
+    degraded: computeSymptomLevel(sumCurrentServiceCounts(rollout, metric), symptom),
+    healthy: computeSymptomLevel(stable, symptom),
+    eventSize: computeSymptomEventSize(stable, symptom),
+  };
+};
+
+const hasTotalRisen = ({ degraded, healthy }: Doubt): boolean => degraded > MIN_TOTAL_RISE * healthy;
+
+/** True if a recheck would have enough requests to tell the two levels of a symptom apart. */
+const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Doubt): boolean => {
+  if (!hasTotalRisen(doubt)) return false;
+  const requests = computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan, doubt) - plan.timings.counterMs);
+  const exposure = requests / (doubt.eventSize ?? 1);
+  const logOdds = computePoissonLogLikelihoodRatio(
+    doubt.degraded * exposure,
+    getPositiveHealthyLevel(doubt) * exposure,
+  );
+  return logOdds >= MIN_EXPECTED_LOG_ODDS;
+};
+
+/**
+ * Assesses a finding that only the canary shows. Errors are the new version's fault if the router picks a version for
+ * each request, and stable serves at the same time. Every other finding can come from one client, or from an incident.
+ */
+export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Symptom): SymptomAssessment => {
+  const { plan, traffic, step } = rollout;
+  if (metric.subject !== 'canary') return { kind: 'certain' };
+  if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
+  const isSticky = hasStickySessions(plan.target);
+  if (symptom.signal === 'errors' && !isSticky && traffic.wanted.canary < ALL_TRAFFIC) return { kind: 'certain' };
+  if (rollout.rechecks !== undefined && !wasScrapedSinceRecheck(rollout, metric)) return { kind: 'unmeasured' };
+  const doubt = measureSymptomLevels(rollout, metric, symptom);
+  if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
+  // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
+  if (traffic.wanted.canary === ALL_TRAFFIC && plan.target.selectors === undefined && !hasTotalRisen(doubt))
+    return { kind: countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0 ? 'too-small' : 'unmeasured' };
+  // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom. Those wait for a higher weight.
+  if (!isSticky && symptom.signal !== 'client-errors') return { kind: 'certain' };
+  if (step < plan.steps.length - 1) return { kind: 'too-small' };
+  // In the last step, a recheck that may show too little is still better than none.
+  const degraded = Math.max(doubt.degraded, MIN_RECHECKED_RISE * doubt.healthy);
+  return degraded > 0 ? { kind: 'doubtful', doubt: { ...doubt, degraded } } : { kind: 'certain' };
+};

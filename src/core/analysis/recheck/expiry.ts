@@ -1,0 +1,23 @@
+// Ends the excuse that a recheck has given, once the client or incident behind it has gone.
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { withoutEvidence } from '../metric-state.ts';
+import { hasOtherCauseEnded } from './doubt.ts';
+
+/**
+ * Drops the baseline of each recheck whose cause has ended, because it would hide a real fault of the same size. The
+ * metric's evidence starts again, as it still holds that cause's requests. An overload adds no evidence.
+ */
+export const withoutExpiredRecheckBaselines = (rollout: Rollout): Rollout => {
+  let current = rollout;
+  for (const [index, recheck] of (rollout.rechecks ?? []).entries()) {
+    const metric = current.metrics.find(({ name }) => name === recheck.reason.metric);
+    if (metric?.subject !== 'canary' || !hasOtherCauseEnded(current, metric, recheck)) continue;
+    const restarted = recheck.doubt.signal === 'overload' ? metric : withoutEvidence(metric);
+    current = {
+      ...current,
+      rechecks: (current.rechecks ?? []).with(index, { ...recheck, baseline: null }),
+      metrics: current.metrics.map((other) => (other === metric ? { ...restarted, warmUp: metric.warmUp } : other)),
+    };
+  }
+  return current;
+};

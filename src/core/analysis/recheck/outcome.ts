@@ -1,0 +1,102 @@
+// Decides whether a symptom stopped or continued while the canary had no traffic.
+import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { scorePoissonExcess } from '../comparison/poisson.ts';
+import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';
+import { MAX_DEGRADED_HOLD_MS } from './overload.ts';
+import {
+  computeObservedMs,
+  computeServiceRequestRate,
+  countAllRequests,
+  countSymptom,
+  sumScrapeReadings,
+  sumServiceCounts,
+} from './symptom.ts';
+
+/** With this log-likelihood ratio, a symptom has clearly stopped, or stable clearly has it. */
+const CLEAR_LOG_ODDS = Math.log(1000);
+/** The evidence against the canary stands, unless the degraded level is more likely by this log-likelihood ratio. */
+const MIN_LOG_ODDS_CONTINUED = Math.log(10);
+const MIN_LOG_ODDS_RATE_RECOVERED = Math.log(5);
+
+/** Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time. */
+const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, observedMs: Ms): number => {
+  const healthy = getPositiveHealthyLevel(doubt);
+  const score = (count: number, exposure: number): number =>
+    (count * Math.log(doubt.degraded / healthy) - exposure * (doubt.degraded - healthy)) / (doubt.eventSize ?? 1);
+  if (doubt.signal === 'unanswered') return score(computeServiceRequestRate(metric, since) * observedMs, observedMs);
+  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
+  return score(countSymptom(counts, doubt), countAllRequests(counts));
+};
+
+/** True if stable itself has clearly had the symptom since a time. */
+const hasStableShownSymptom = ({ recent }: MetricState, doubt: Doubt, since: Ms): boolean => {
+  const counts = sumScrapeReadings(recent?.readings.stable.filter(({ to }) => to > since) ?? []);
+  const allowed = 2 * getPositiveHealthyLevel(doubt) * countAllRequests(counts);
+  return scorePoissonExcess(countSymptom(counts, doubt), allowed) / (doubt.eventSize ?? 1) >= CLEAR_LOG_ODDS;
+};
+
+/** Returns the longest time from a confirmed weight of 0 to the outcome. */
+export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
+  Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataMs;
+
+/** At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic. */
+const mayBeOverload = ({ phase }: Rollout, { signal }: Doubt): boolean =>
+  signal === 'overload' || phase === 'promoting';
+
+/** True if stable had the symptom too, or if the symptom outlasted the normal length of the recheck. */
+const wasStableAffected = (rollout: Rollout, metric: MetricState, doubt: Doubt, since: Ms, now: Ms): boolean => {
+  if (doubt.signal === 'overload') return true;
+  if (!mayBeOverload(rollout, doubt)) return false;
+  const { plan } = rollout;
+  const wasRecheckExtended = now - since > getRecheckDurationMs(plan, doubt) + plan.timings.counterMs;
+  // Missing responses have no count of their own, so only the time shows that stable lacked them too.
+  return wasRecheckExtended || (doubt.signal !== 'unanswered' && hasStableShownSymptom(metric, doubt, since));
+};
+
+const measureBaseline = (metric: MetricState, since: Ms): Recheck['baseline'] => {
+  const counts = sumServiceCounts(metric, ({ from }) => from >= since);
+  return { counts, ms: countAllRequests(counts) / Math.max(Number.EPSILON, computeServiceRequestRate(metric, since)) };
+};
+
+/**
+ * Returns the outcome of a recheck whose weight of 0 has been in effect since `since`, or null while it must go on. A
+ * symptom only counts as continued at the end of the recheck, because a service may need time to recover.
+ */
+export const findRecheckOutcome = (
+  rollout: Rollout,
+  { doubt, reason }: Recheck,
+  since: Ms,
+  now: Ms,
+): Pick<Recheck, 'outcome' | 'baseline'> | null => {
+  const { plan, metrics } = rollout;
+  const metric = metrics.find(({ name }) => name === reason.metric);
+  if (metric === undefined) return { outcome: 'stopped', baseline: null };
+  const { counterMs } = plan.timings;
+  const durationMs = getRecheckDurationMs(plan, doubt);
+  const isStableAffected = wasStableAffected(rollout, metric, doubt, since, now);
+  const symptomEnded = { outcome: isStableAffected ? 'recovered' : 'stopped', baseline: null } as const;
+  const scoreSince = (start: Ms): number => {
+    const observedMs = computeObservedMs(metric, start, counterMs);
+    return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
+  };
+
+  const score = scoreSince(since);
+  if (score <= -CLEAR_LOG_ODDS) return symptomEnded;
+  if (now - since < durationMs) return null;
+  const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
+  if (lateScore <= -CLEAR_LOG_ODDS) return symptomEnded;
+
+  // An overloaded dependency may need minutes to work off its backlog.
+  const needsRecovery = isStableAffected || (mayBeOverload(rollout, doubt) && score >= MIN_LOG_ODDS_CONTINUED);
+  const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
+  if (now < endsAt) return null;
+  const lastScrapeAt = metric.recent?.readings.stable.at(-1)?.to ?? 0;
+  const hasData = computeObservedMs(metric, since, counterMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
+  if (!hasData) return now < endsAt + plan.timings.noDataMs ? null : { outcome: 'no-data', baseline: null };
+
+  // The request rate also drifts by itself, so it must clearly recover to count against the canary.
+  const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;
+  return score < minScore ? symptomEnded : { outcome: 'continued', baseline: measureBaseline(metric, since) };
+};

@@ -1,0 +1,130 @@
+// Detects a new version that overloads a shared dependency. Both versions then degrade equally, so comparing them shows
+// nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
+// same, except that it does not follow the weight.
+
+import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import type { Symptom } from '../../../base/model/recheck.ts';
+import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
+import { formatDuration, formatNumber, formatRatio } from '../../../base/util/format.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../comparison/evidence.ts';
+import { getMsPerHistogramUnit } from '../comparison/slowdown.ts';
+import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
+import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';
+import { canRecheck, getLastRecheckEnd, isSymptomExplained } from './doubt.ts';
+import { toStreamCountName } from './symptom.ts';
+
+/** If the weight cannot be changed for a recheck, it is held for at most this long while both versions are degraded. */
+export const MAX_DEGRADED_HOLD_MS: Ms = 4 * 60_000;
+/**
+ * The share of failed or slow requests counts as degraded above `times` multiplied by stable's usual share. It must
+ * also exceed that usual share by `failed` for failed requests, or by `slow` for slow requests.
+ */
+const DEGRADATION_LIMITS = { times: 3, failed: 0.01, slow: 0.1 } as const;
+/**
+ * The overload check ignores latency bounds below this, because such a short delay does not harm users. The user's own
+ * `bound` is exempt.
+ */
+const MIN_HARMFUL_LATENCY_MS = 100;
+/** The log-likelihood ratio at which a degradation counts as significant. */
+const MIN_LOG_ODDS = Math.log(20);
+const MIN_DEGRADED_FAILURES = 5;
+
+/**
+ * Returns stable's usual share of failed or slow requests, or null if it is unknown. Without history, stable's share in
+ * the first step is used.
+ */
+const findBaselineFailureRatio = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
+  const firstStepMetric =
+    steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
+  return spec.signals?.baseline[index] ?? firstStepMetric?.stable ?? null;
+};
+
+const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, baseline: number): number | null => {
+  if (spec.kind === 'counted')
+    return Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.failed, spec.floor ?? 0);
+  const isRelevantBound =
+    spec.bound === null
+      ? (bound ?? 0) * (getMsPerHistogramUnit(spec) ?? 0) >= MIN_HARMFUL_LATENCY_MS
+      : bound === spec.bound;
+  return isRelevantBound ? Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.slow) : null;
+};
+
+const isClearlyAbove = (counts: RequestCounts, limit: number, phi: number): boolean => {
+  const ratio = computeFailureRatio(counts);
+  return ratio > limit && (counts.requests * computeKlDivergence(ratio, limit)) / phi >= MIN_LOG_ODDS;
+};
+
+const toOverloadSymptom = (index: number): Symptom => ({
+  signal: 'overload',
+  countName: toStreamCountName(index),
+  route: null,
+});
+
+/** Records since when both versions have been degraded, for a preset's metric. */
+export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
+  const { recent, degraded } = metric;
+  const isApplicable =
+    metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
+  if (!isApplicable || recent === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
+  const at = Math.max(recent.readings.canary.at(-1)?.to ?? 0, recent.readings.stable.at(-1)?.to ?? 0);
+  if (at === 0) return metric;
+  const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterMs);
+  const { phi } = getMetricCalibration(rollout.plan.judgement, spec.name);
+  const degradedStreams = metric.streams.flatMap(({ bound }, index) => {
+    const baseline = findBaselineFailureRatio(rollout, spec, index);
+    const threshold = baseline === null ? null : computeDegradationThreshold(spec, bound, baseline);
+    if (baseline === null || threshold === null || isSymptomExplained(rollout, metric, toOverloadSymptom(index)))
+      return [];
+    const sumRecentCounts = (version: VersionRole): RequestCounts =>
+      sumScrapedRequestsAndFailures(
+        recent.readings[version].filter(({ from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout)),
+        index,
+      );
+    const [canary, stable] = [sumRecentCounts('canary'), sumRecentCounts('stable')];
+    const combined = addRequestCounts(canary, stable);
+    const ratio = computeFailureRatio(combined);
+    if (ratio <= threshold) return [];
+    // If only one version is degraded, the normal comparison handles it. A canary that fixes a failing stable must not
+    // be held.
+    const halfwayToThreshold = (baseline + threshold) / 2;
+    const areBothDegraded = [canary, stable].every(
+      (counts) => computeFailureRatio(counts) >= Math.max(halfwayToThreshold, ratio / 4),
+    );
+    // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
+    const isSignificant =
+      combined.failures >= MIN_DEGRADED_FAILURES &&
+      isClearlyAbove(combined, threshold, phi) &&
+      isClearlyAbove(stable, halfwayToThreshold, phi);
+    const isStillDegraded =
+      degraded?.index === index && (computeFailureRatio(canary) > baseline || canary.requests < 1 / ratio);
+    return isStillDegraded || (areBothDegraded && isSignificant) ? [{ index, ratio }] : [];
+  });
+  const worst = degradedStreams.find(({ index }) => index === degraded?.index) ?? degradedStreams[0];
+  return { ...metric, degraded: worst && { ...worst, since: degraded?.since ?? at, at } };
+};
+
+/** Returns the verdict on a service whose versions are both degraded, or null if they are not. */
+export const checkSharedDegradation = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  { degraded, streams }: MetricState,
+): MetricVerdict | null => {
+  if (degraded === undefined) return null;
+  const { index, ratio, since, at } = degraded;
+  const bound = streams[index]?.bound ?? null;
+  const symptomText =
+    bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
+  const healthy = findBaselineFailureRatio(rollout, spec, index) ?? 0;
+  const state = `${formatRatio(ratio)} of requests ${symptomText} on both versions, up from ${formatRatio(healthy)} before the rollout`;
+  const failure = { kind: 'failed', odds: null, cause: 'overload' } as const;
+  if (canRecheck(rollout) && !spec.dryRun)
+    return { ...failure, explanation: state, doubt: { ...toOverloadSymptom(index), degraded: ratio, healthy } };
+  if (at - since < MAX_DEGRADED_HOLD_MS) {
+    const explanation = `${state}. The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`;
+    return { kind: 'held', odds: null, explanation };
+  }
+  const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
+  return { ...failure, explanation: `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}` };
+};

@@ -1,0 +1,93 @@
+// Measures a symptom in the whole service, which is the sum of both versions.
+import {
+  addRouteCounts,
+  FAILED_KEY,
+  REQUESTS_KEY,
+  type RouteCounts,
+  type ScrapeReading,
+  scaleRouteCounts,
+  sumCountsOverHttpRoutes,
+  sumMatchingRouteCounts,
+  toRouteCountKey,
+} from '../../../base/model/readings.ts';
+import type { Symptom } from '../../../base/model/recheck.ts';
+import type { MetricState } from '../../../base/model/rollout.ts';
+import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
+
+/** The count name of a symptom that covers every 3xx and 4xx status. */
+export const CLIENT_ERRORS_KEY = 'client-errors';
+
+/** Returns the count name of the failed or slow requests in a metric's sequential test with this index. */
+export const toStreamCountName = (index: number): string => `stream-${index}`;
+
+export const countSymptom = (counts: RouteCounts, { countName, route }: Pick<Symptom, 'countName' | 'route'>): number =>
+  sumMatchingRouteCounts(counts, (name, countRoute) => {
+    if (route !== null && route !== countRoute) return false;
+    if (!isClientError(name)) return name === countName;
+    return countName === CLIENT_ERRORS_KEY || countName === toStatusGroup(name);
+  });
+
+export const countAllRequests = (counts: RouteCounts): number => sumCountsOverHttpRoutes(counts, REQUESTS_KEY);
+
+/** Counts the responses that were errors, redirects or client errors, on one route or on all. */
+export const countUnsuccessfulResponses = (counts: RouteCounts, route: string | null): number =>
+  countSymptom(counts, { countName: FAILED_KEY, route }) +
+  countSymptom(counts, { countName: CLIENT_ERRORS_KEY, route });
+
+const toStreamCounts = (failures: readonly number[]): RouteCounts =>
+  Object.fromEntries(failures.map((count, index) => [toRouteCountKey(toStreamCountName(index), ''), count]));
+
+export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCounts =>
+  addRouteCounts(readings.flatMap(({ counts, failures }) => [counts, toStreamCounts(failures)]));
+
+/** Returns stable's counts of the whole rollout. */
+export const sumStableCounts = ({ counts, streams }: MetricState): RouteCounts => ({
+  ...counts?.stable,
+  ...toStreamCounts(streams.map(({ total }) => total.stable.failures)),
+});
+
+/** Lists the recent scrapes of each scrape target of both versions. Targets without a selected scrape have none. */
+const listScrapesByTarget = (
+  { recent }: MetricState,
+  isSelected: (scrape: ScrapeReading) => boolean,
+): readonly (readonly ScrapeReading[])[] =>
+  Object.values(recent?.readings ?? {}).flatMap((readings) =>
+    [...Map.groupBy(readings, ({ pod }) => pod).values()].map((scrapes) => scrapes.filter(isSelected)),
+  );
+
+const sumScrapedMs = (scrapes: readonly ScrapeReading[]): Ms =>
+  scrapes.reduce((sum, { from, to }) => sum + to - from, 0);
+
+/**
+ * Sums the selected scrapes of both versions. Each target is scaled to the targets' mean time, because the scrapes are
+ * not simultaneous. A pod with one more scrape than the others would otherwise weigh too much.
+ */
+export const sumServiceCounts = (metric: MetricState, isSelected: (scrape: ScrapeReading) => boolean): RouteCounts => {
+  const targets = listScrapesByTarget(metric, isSelected).filter((scrapes) => sumScrapedMs(scrapes) > 0);
+  const meanMs = sumScrapedMs(targets.flat()) / targets.length;
+  return addRouteCounts(
+    targets.map((scrapes) => scaleRouteCounts(sumScrapeReadings(scrapes), meanMs / sumScrapedMs(scrapes))),
+  );
+};
+
+/** Returns the time for which every scrape target has been observed since `since`. It is 0 until all were scraped. */
+export const computeObservedMs = (metric: MetricState, since: Ms, scrapeMs: Ms): Ms => {
+  const targets = listScrapesByTarget(metric, () => true);
+  const newest = Math.max(0, ...targets.map((scrapes) => scrapes.at(-1)?.to ?? 0));
+  const observedTimes = targets
+    .filter((scrapes) => newest - (scrapes.at(-1)?.to ?? 0) <= MAX_SCRAPE_INTERVALS_APART * scrapeMs)
+    .map((scrapes) => sumScrapedMs(scrapes.filter(({ from }) => from >= since)));
+  return observedTimes.length === 0 ? 0 : Math.min(...observedTimes);
+};
+
+/** Returns the requests per millisecond of both versions. Each scrape target is measured over its own scrapes. */
+export const computeServiceRequestRate = (metric: MetricState, since: Ms): number => {
+  let rate = 0;
+  for (const scrapes of listScrapesByTarget(metric, ({ from }) => from >= since)) {
+    const ms = sumScrapedMs(scrapes);
+    if (ms > 0) rate += scrapes.reduce((sum, { requests }) => sum + requests, 0) / ms;
+  }
+  return rate;
+};

@@ -1,0 +1,279 @@
+// Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
+
+import type { RequestCounts } from '../../../base/model/metric.ts';
+import type { CountedSpec, LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { Calibration } from '../../../base/model/plan.ts';
+import type { Sample } from '../../../base/model/sample.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { listPodCountsPerScrapeInterval, type PodInterval } from './history.ts';
+import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
+import {
+  DEFAULT_TOLERANCE,
+  estimateDispersionAndTolerance,
+  estimateDispersionOverTime,
+  sumRequestCounts,
+} from './overdispersion-estimate.ts';
+import { measureRecentRequestRate } from './request-rate.ts';
+
+/**
+ * A histogram bound is useful for comparing latency if the share of requests above it lies between `minShare` and
+ * `maxShare`. At most `count` bounds are analysed.
+ */
+const INFORMATIVE_BOUNDS = { minShare: 1e-4, maxShare: 0.25, count: 6 } as const;
+
+/**
+ * Stable's metric history counts as complete at this length. It is the 15 minutes that are queried, minus a scrape
+ * interval of up to a minute at each end.
+ */
+const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
+
+/**
+ * Estimates a metric's tolerance, burst size and latency bounds from stable's history, before the canary's first
+ * request. With a short history, the burst size is learned during the rollout. For a latency metric without any bound,
+ * only the means are compared.
+ *
+ * `canaryPods` is the pod count of the first step. `current` is a sample of stable's counters, used if the history
+ * yields no latency bound.
+ */
+export const calibrateMetric = (
+  metric: CountedSpec | LatencySpec,
+  history: Sample | null,
+  canaryPods: number,
+  current: Sample | null = null,
+  isSticky = false,
+): Omit<Calibration, 'part'> => {
+  const bounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
+  const streams = (metric.kind === 'counted' ? [null] : bounds).map((bound) =>
+    history === null ? [] : listPodCountsPerScrapeInterval(history, bound),
+  );
+  const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
+  const [firstStream = history === null ? [] : listPodCountsPerScrapeInterval(history, null)] = nonEmptyStreams;
+  const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(ticks, canaryPods));
+  const historySummary = summariseHistory(firstStream);
+  const shouldLearn = (historySummary?.ms ?? 0) < MIN_FULL_HISTORY_MS;
+  const traffic =
+    metric.kind === 'counted' && metric.signals !== undefined ? measureRecentRequestRate(firstStream) : null;
+  const phi = Math.max(1, ...estimates.map((estimate) => estimate.phi));
+  return {
+    phi: isSticky ? estimateDispersionForStickySessions(phi, nonEmptyStreams, shouldLearn) : phi,
+    tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
+    bounds,
+    history: historySummary,
+    ...(traffic !== null && { traffic }),
+    ...(shouldLearn && { learns: shouldLearn }),
+  };
+};
+
+/**
+ * Estimates the dispersion factor (phi) for sticky sessions, where all failures of one client hit one version. In
+ * stable's history, one client's failures were spread over the pods. Comparing pods would miss them, so the variation
+ * over time is used too. With a short history phi is at least `MAX_ASSUMED_BURST_SIZE`, because the estimate that is
+ * learned during the rollout also compares pods.
+ */
+const estimateDispersionForStickySessions = (
+  phi: number,
+  streams: readonly (readonly PodInterval[])[],
+  shouldLearn: boolean,
+): number => Math.max(shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1, phi, ...streams.map(estimateDispersionOverTime));
+
+const summariseHistory = (ticks: readonly PodInterval[]): Calibration['history'] => {
+  const { requests, failures } = sumRequestCounts(ticks);
+  const [from, to] = getTimeSpan(ticks);
+  if (requests === 0 || to <= from) return null;
+  return { ms: to - from, requestsPerSecond: (requests * 1_000) / (to - from), failureRatio: failures / requests };
+};
+
+const getTimeSpan = (ticks: readonly PodInterval[]): readonly [Ms, Ms] => {
+  let [from, to] = [Number.POSITIVE_INFINITY, 0];
+  for (const tick of ticks) {
+    from = Math.min(from, tick.from);
+    to = Math.max(to, tick.to);
+  }
+  return [from, to];
+};
+
+// --- Latency bounds ---------------------------------------------------------------
+
+/** Selects the histogram bounds at which latency is analysed. The user's `bound` comes first. */
+const selectLatencyBounds = (
+  { bound }: LatencySpec,
+  history: Sample | null,
+  current: Sample | null,
+): readonly number[] => {
+  const userBounds = bound === null ? [] : [bound];
+  const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
+  const historyBounds = [
+    ...findBoundAfterLatencyIncident(history, historyCounts),
+    ...selectInformativeLatencyBounds(historyCounts.filter((boundCounts) => boundCounts.bound !== bound)),
+  ];
+  const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
+  // Normally only the user's bound is analysed. If stable routinely exceeds it, a canary could get much slower without
+  // exceeding it more often, so other bounds are added.
+  const availableCounts = historyCounts.some(({ requests }) => requests > 0) ? historyCounts : currentCounts;
+  if (
+    bound !== null &&
+    !availableCounts.some(
+      (boundCounts) =>
+        boundCounts.bound === bound && computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare,
+    )
+  )
+    return userBounds;
+  if (historyBounds.length > 0) return [...new Set([...userBounds, ...historyBounds])];
+  const counts = bound === null ? currentCounts : availableCounts;
+  const informative = selectInformativeLatencyBounds(counts);
+  return [...new Set([...userBounds, ...(informative.length > 0 ? informative : selectFallbackLatencyBound(counts))])];
+};
+
+/**
+ * The newest part of stable's history, which shows whether a latency incident has ended. It covers two scrapes of a
+ * metrics provider that scrapes once a minute.
+ */
+const RECENT_HISTORY_MS: Ms = 2 * 60_000;
+/**
+ * The number of recent requests that is needed to conclude that stable is fast again. If half of all requests are still
+ * slow, a sample of this size looks fast less than once in 100,000 times.
+ */
+const MIN_RECENT_REQUESTS = 30;
+
+/**
+ * Sums the newest scrapes until they have enough requests to be meaningful. Returns zero counts if the whole history
+ * has too few.
+ */
+const sumNewestScrapes = (ticks: readonly PodInterval[]): RequestCounts => {
+  let [requests, failures] = [0, 0];
+  for (const tick of ticks.toSorted((a, b) => b.to - a.to)) {
+    [requests, failures] = [requests + tick.requests, failures + tick.failures];
+    if (requests >= MIN_RECENT_REQUESTS) return { requests, failures };
+  }
+  return sumRequestCounts([]);
+};
+
+/**
+ * Finds the lowest latency bound that stable exceeded too often over its history, but rarely in the newest scrapes.
+ * This happens after an incident has ended.
+ */
+const findBoundAfterLatencyIncident = (
+  history: Sample | null,
+  historyCounts: readonly BoundCounts[],
+): readonly number[] => {
+  const hasRecovered = ({ bound }: BoundCounts): boolean => {
+    const ticks = history === null ? [] : listPodCountsPerScrapeInterval(history, bound);
+    const [, end] = getTimeSpan(ticks);
+    const recentCounts = sumRequestCounts(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
+    return [recentCounts, sumNewestScrapes(ticks)].some(
+      (counts) => counts.requests > 0 && computeSlowRequestShare(counts) <= INFORMATIVE_BOUNDS.maxShare / 2,
+    );
+  };
+  const recoveredBound = historyCounts
+    .filter((boundCounts) => computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare)
+    .find(hasRecovered);
+  return recoveredBound === undefined ? [] : [recoveredBound.bound];
+};
+
+type HistogramSample = Extract<Sample, { kind: 'buckets' }>;
+
+/** The request count at one histogram bound. `failures` holds the requests that were slower than the bound. */
+interface BoundCounts extends RequestCounts {
+  readonly bound: number;
+}
+
+/** Counts the slow requests at each finite histogram bound, in ascending order. */
+const countSlowRequestsByBound = (
+  sample: Sample | null,
+  count: (buckets: HistogramSample, bound: number) => RequestCounts,
+): readonly BoundCounts[] => {
+  if (sample?.kind !== 'buckets') return [];
+  const bounds = [...new Set(sample.buckets.map(({ bound }) => bound))].filter(Number.isFinite).sort((a, b) => a - b);
+  return bounds.map((bound) => ({ bound, ...count(sample, bound) }));
+};
+
+const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
+  sumRequestCounts(listPodCountsPerScrapeInterval(sample, bound));
+
+/**
+ * Counts the requests slower than `bound` since stable's pods started. A metrics source without history can provide
+ * only these cumulative counters.
+ */
+const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: number): RequestCounts => {
+  const countRequestsUpTo = (limit: number): number =>
+    buckets.filter((bucket) => bucket.bound === limit).reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
+  const requests = countRequestsUpTo(Number.POSITIVE_INFINITY);
+  return { requests, failures: requests - countRequestsUpTo(bound) };
+};
+
+const computeSlowRequestShare = ({ requests, failures }: RequestCounts): number =>
+  requests === 0 ? 0 : failures / requests;
+
+/**
+ * Selects a fallback latency bound, for when every histogram bound is exceeded too rarely or too often to be useful. If
+ * stable is faster than every bound, the lowest is used. If it is slower than all of them, the highest is used.
+ */
+const selectFallbackLatencyBound = (counts: readonly BoundCounts[]): readonly number[] => {
+  const nearest =
+    counts.find((boundCounts) => computeSlowRequestShare(boundCounts) <= INFORMATIVE_BOUNDS.maxShare) ?? counts.at(-1);
+  return nearest === undefined ? [] : [nearest.bound];
+};
+
+/** A group of requests counts as long-running if hardly any request has a latency in the tenfold range below it. */
+const LONG_RUNNING_GAP = { factor: 10, minShareAbove: 0.9 } as const;
+
+/**
+ * Returns the share of requests that are long polls or streams. They exceed every bound that is useful for the other
+ * requests, and so must not count towards `maxShare`.
+ */
+const findLongRunningShare = (counts: readonly BoundCounts[]): number => {
+  const gapStart = counts.find((lower) => {
+    const upper = counts.find(({ bound }) => bound >= LONG_RUNNING_GAP.factor * lower.bound);
+    return (
+      computeSlowRequestShare(lower) <= 1 - INFORMATIVE_BOUNDS.maxShare &&
+      (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures
+    );
+  });
+  return gapStart === undefined ? 0 : computeSlowRequestShare(gapStart);
+};
+
+/**
+ * Selects the latency bounds that a useful share of stable's requests exceeded, in ascending order. A bound is skipped
+ * if exactly the same requests exceeded the previous one. If too many bounds remain, the selection is spread over their
+ * whole range.
+ */
+const selectInformativeLatencyBounds = (counts: readonly BoundCounts[]): readonly number[] => {
+  const maxShare = INFORMATIVE_BOUNDS.maxShare + findLongRunningShare(counts);
+  const informative: BoundCounts[] = [];
+  for (const boundCounts of counts) {
+    const share = computeSlowRequestShare(boundCounts);
+    if (
+      share >= INFORMATIVE_BOUNDS.minShare &&
+      share <= maxShare &&
+      informative.at(-1)?.failures !== boundCounts.failures
+    )
+      informative.push(boundCounts);
+  }
+  const count = Math.min(INFORMATIVE_BOUNDS.count, informative.length);
+  return Array.from({ length: count }, (_, index) =>
+    Math.round((index * (informative.length - 1)) / Math.max(1, count - 1)),
+  ).flatMap((index) => informative[index]?.bound ?? []);
+};
+
+// --- Metric weights ---------------------------------------------------------------
+
+const ERROR_METRICS_WEIGHT = 2 / 3;
+
+/**
+ * Returns each metric's weight in the combined evidence score, by metric name. The error metrics together weigh twice
+ * as much as the latency metrics, and metrics of one kind weigh the same. A dry-run metric is scored on its own, with
+ * weight 1.
+ */
+export const computeMetricWeights = (metrics: readonly MetricSpec[]): Readonly<Record<string, number>> => {
+  const analysed = metrics.filter((metric) => metric.kind !== 'measured');
+  const countMetricsOfKind = (kind: MetricSpec['kind']): number =>
+    analysed.filter((metric) => metric.kind === kind && !metric.dryRun).length;
+  const [errors, latencies] = [countMetricsOfKind('counted'), countMetricsOfKind('latency')];
+  const errorWeight = latencies === 0 ? 1 : ERROR_METRICS_WEIGHT;
+  const latencyWeight = errors === 0 ? 1 : 1 - ERROR_METRICS_WEIGHT;
+  const computeWeight = ({ kind, dryRun }: MetricSpec): number => {
+    if (dryRun) return 1;
+    return kind === 'counted' ? errorWeight / errors : latencyWeight / latencies;
+  };
+  return Object.fromEntries(analysed.map((metric) => [metric.name, computeWeight(metric)]));
+};

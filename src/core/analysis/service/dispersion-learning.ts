@@ -1,0 +1,60 @@
+import type { Evidence, EvidenceStream } from '../../../base/model/metric.ts';
+import type { Calibration } from '../../../base/model/plan.ts';
+import { estimateDispersion, MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
+
+/** Returns the calibration with the dispersion factor (phi) that was learned during the rollout, if there is one. */
+export const withLearnedDispersion = (calibration: Calibration, { clumps }: EvidenceStream): Calibration =>
+  clumps === undefined ? calibration : { ...calibration, phi: clumps.phi };
+
+/** Rescales all evidence so far, as if the current estimate of the burst size had been known from the start. */
+export const applyLatestDispersionEstimate = (stream: EvidenceStream, calibration: Calibration): EvidenceStream => {
+  const { clumps, evidence } = stream;
+  if (clumps === undefined) return stream;
+  const phi = estimateDispersion(clumps, calibration);
+  if (phi === clumps.phi) return stream;
+  return { ...stream, clumps: { ...clumps, phi }, evidence: rescaleEvidence(evidence, clumps.phi / phi) };
+};
+
+/**
+ * A version's failures count as severe from this failure ratio on. After a single burst, further requests dilute the
+ * ratio below this value, but a version that keeps failing stays above it.
+ */
+const MIN_SEVERE_FAILURE_RATIO = 0.1;
+/**
+ * To count as severe, a failure ratio must also be at least this multiple of stable's. The multiple is low because up
+ * to a quarter of stable's requests may exceed a latency bound. Even a canary that is always slow then reaches only
+ * four times stable's ratio.
+ */
+const MIN_SEVERE_RATE_MULTIPLE = 3;
+
+/**
+ * Returns the evidence without its allowance for failure bursts if the failures are severe, and null otherwise. Until
+ * the size of bursts is known, an assumed size weakens the evidence. Only further requests can confirm that size, so a
+ * step must not pass because of it alone.
+ */
+export const findEvidenceWithoutBurstAllowance = (
+  { clumps, evidence }: EvidenceStream,
+  calibration: Calibration,
+): Evidence | null => {
+  const { subject, reference } = evidence;
+  const ratio = subject.failures / Math.max(1, subject.requests);
+  const isSevere =
+    ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
+  // Failures that a single burst explains do not delay the next step. At 10 requests/s, waiting for them would delay 4
+  // of 100 good releases (test/bench/judgement, G5).
+  return clumps !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
+    ? rescaleEvidence(evidence, clumps.phi / calibration.phi)
+    : null;
+};
+
+/** Changing phi rescales every log-likelihood ratio by the same factor, because each is a sum divided by phi. */
+const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
+  const scaleLogs = (logs: readonly number[]): readonly number[] => logs.map((log) => log * factor);
+  return {
+    ...evidence,
+    starts: evidence.starts.map((start) => ({ ...start, logs: scaleLogs(start.logs) })),
+    ceiling: { subject: scaleLogs(evidence.ceiling.subject), reference: scaleLogs(evidence.ceiling.reference) },
+    floor: scaleLogs(evidence.floor),
+    safe: scaleLogs(evidence.safe),
+  };
+};

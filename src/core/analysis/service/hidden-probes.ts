@@ -1,0 +1,98 @@
+// Finds probes in stable's history whose request the pod template does not reveal, such as those of a script. Such a
+// probe may send no request at all, so it is subtracted only if the history shows it: each pod always counted at least
+// the probes, and in most minutes nothing else.
+
+import type { Sample } from '../../../base/model/sample.ts';
+import type { CountedProbe, Signals } from '../../../base/model/signals.ts';
+import { isHealthRoute, isProbeRoute } from '../counting/routes.ts';
+import type { PodInterval } from './history.ts';
+import {
+  doRequestsAlwaysCoverProbes,
+  IDLE_WINDOW_MS,
+  listScrapeIntervalsForRoute,
+  mergeIntervalsIntoWindows,
+  withoutStartupProbes,
+} from './user-history.ts';
+
+type ProbeSchedule = Pick<CountedProbe, 'everyMs' | 'isStartup'>;
+
+const MIN_WINDOWS = 3;
+/** A window's requests can differ from its expected probes by this much, because a probe may fall on either side. */
+const MAX_COUNT_DEVIATION = 1.5;
+/** Limits the combinations that are tried. A container has at most two periodic probes. */
+const MAX_CANDIDATES = 4;
+/** A script may check more than one URL in each run. */
+const MAX_REQUESTS_PER_PROBE = 2;
+
+/** Lists every way in which the probes may be counted, fewest first. A probe appears once for each of its requests. */
+const listCombinations = (probes: readonly CountedProbe[]): readonly (readonly CountedProbe[])[] => {
+  let combinations: (readonly CountedProbe[])[] = [[]];
+  for (const probe of probes) {
+    const repeats = Array.from({ length: MAX_REQUESTS_PER_PROBE + 1 }, (_, count) => Array(count).fill(probe));
+    combinations = combinations.flatMap((combination) => repeats.map((repeat) => [...combination, ...repeat]));
+  }
+  return combinations.sort((a, b) => a.length - b.length || new Set(b).size - new Set(a).size);
+};
+
+/** Returns the combination of candidates that explains the most windows. It is empty unless that is most of them. */
+const selectProbesThatExplainRequests = (
+  intervals: readonly PodInterval[],
+  knownProbes: readonly CountedProbe[],
+  candidates: readonly CountedProbe[],
+  perScrapeOptions: readonly number[],
+): readonly CountedProbe[] => {
+  const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
+  if (windows.length < MIN_WINDOWS) return [];
+  let best: readonly CountedProbe[] = [];
+  let mostExplained = windows.length / 2;
+  for (const combination of listCombinations(candidates)) {
+    const probes = [...withoutStartupProbes(knownProbes), ...combination];
+    const probesPerMs = probes.reduce((sum, { everyMs }) => sum + 1 / everyMs, 0);
+    for (const perScrape of perScrapeOptions) {
+      const explained = windows.filter(
+        ({ ms, scrapes, requests }) =>
+          Math.abs(requests - ms * probesPerMs - scrapes * perScrape) < MAX_COUNT_DEVIATION,
+      ).length;
+      if (explained > mostExplained && doRequestsAlwaysCoverProbes(intervals, probes, perScrape))
+        [best, mostExplained] = [combination, explained];
+    }
+  }
+  return best;
+};
+
+/**
+ * Returns those of the `hidden` probes that stable's history shows among the user requests, each with its route.
+ * `routes` are all of stable's routes, and `signals.probes` the probes that are already known to be counted.
+ */
+export const inferHiddenProbes = (
+  history: Sample | null,
+  signals: Signals,
+  routes: readonly string[],
+  hidden: readonly ProbeSchedule[],
+): readonly CountedProbe[] => {
+  if (history === null) return [];
+  let candidates = hidden
+    .map(({ everyMs, isStartup }): CountedProbe => ({ route: null, everyMs, isStartup, isInferred: true }))
+    .filter(({ isStartup }) => !isStartup)
+    .slice(0, MAX_CANDIDATES);
+  // Health routes come first, so that a probe which is counted there is not also looked for among the users.
+  const isSplitByRoute = signals.routeLabels.length > 0 && signals.probes.every(({ route }) => route !== null);
+  const searchedRoutes = isSplitByRoute ? [...routes.filter(isHealthRoute), ...signals.routes] : [null];
+  const inferred: CountedProbe[] = [];
+  for (const route of searchedRoutes) {
+    if (candidates.length === 0) break;
+    const found = selectProbesThatExplainRequests(
+      listScrapeIntervalsForRoute(history, signals, route),
+      signals.probes.filter((probe) => probe.route === route),
+      candidates,
+      route === null ? [0, 1] : [0],
+    );
+    candidates = candidates.filter((probe) => !found.includes(probe));
+    if (route === null || !isProbeRoute(route)) inferred.push(...found.map((probe) => ({ ...probe, route })));
+  }
+  // A startup probe has ended before the history begins. It usually runs the same command as the other probes.
+  const [first] = inferred;
+  if (first === undefined) return [];
+  const startupProbes = hidden.filter(({ isStartup }) => isStartup).slice(0, 1);
+  return [...inferred, ...startupProbes.map(({ everyMs }) => ({ ...first, everyMs, isStartup: true }))];
+};

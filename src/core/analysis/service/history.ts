@@ -1,0 +1,102 @@
+import type { Sample, Series } from '../../../base/model/sample.ts';
+import type { Ms } from '../../../base/util/units.ts';
+
+/** One pod's requests and failures between two scrapes of stable's history. */
+export interface PodInterval {
+  /** The pod name, or an empty string for series without a pod label. */
+  readonly pod: string;
+  readonly from: Ms;
+  readonly to: Ms;
+  readonly requests: number;
+  readonly failures: number;
+}
+
+/** A counter series, with the total (requests or failures) that it is added to or subtracted from. */
+interface SignedSeries {
+  readonly total: 'requests' | 'failures';
+  readonly sign: 1 | -1;
+  readonly series: Series;
+}
+
+/**
+ * Splits stable's history into requests and failures by pod and scrape interval. Only `counters` and `buckets` samples
+ * yield any.
+ *
+ * For a histogram, failures are the requests slower than `bound`, which must be one of its own bounds. With a null
+ * `bound` there are no failures.
+ *
+ * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
+ * decreases, because the cause may be a reset or a second Prometheus replica.
+ */
+export const listPodCountsPerScrapeInterval = (sample: Sample, bound: number | null): readonly PodInterval[] => {
+  const pods = new Map<string, SignedSeries[]>();
+  for (const signedSeries of listRequestAndFailureSeries(sample, bound)) {
+    const pod = signedSeries.series.pod ?? '';
+    const podSeries = pods.get(pod);
+    if (podSeries === undefined) pods.set(pod, [signedSeries]);
+    else podSeries.push(signedSeries);
+  }
+  return [...pods].flatMap(([pod, podSeries]) => sumSeriesPerScrape(pod, podSeries));
+};
+
+const listRequestAndFailureSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
+  if (sample.kind === 'counters')
+    return [
+      ...sample.requests.map((series): SignedSeries => ({ total: 'requests', sign: 1, series })),
+      ...sample.failures.map((series): SignedSeries => ({ total: 'failures', sign: 1, series })),
+    ];
+  if (sample.kind !== 'buckets') return [];
+  const boundBuckets = sample.buckets.filter((series) => series.bound === bound);
+  const idsWithBound = new Set(boundBuckets.map(({ id }) => id));
+  const infinityBuckets = sample.buckets.filter(
+    (series) => series.bound === Number.POSITIVE_INFINITY && (bound === null || idsWithBound.has(series.id)),
+  );
+  const requests = infinityBuckets.map((series): SignedSeries => ({ total: 'requests', sign: 1, series }));
+  if (bound === null) return requests;
+  // The slow requests are all requests minus those in the bound's bucket.
+  return [
+    ...requests,
+    ...infinityBuckets.map((series): SignedSeries => ({ total: 'failures', sign: 1, series })),
+    ...boundBuckets.map((series): SignedSeries => ({ total: 'failures', sign: -1, series })),
+  ];
+};
+
+/**
+ * Sums one pod's series into requests and failures per scrape. The series have almost the same timestamps, so the
+ * request series with the most points defines the scrape times.
+ */
+const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
+  const scrapes = podSeries.reduce<Series['points']>(
+    (longest, { total, series }) =>
+      total === 'requests' && series.points.length > longest.length ? series.points : longest,
+    [],
+  );
+  const sums = { requests: scrapes.map(() => 0), failures: scrapes.map(() => 0) };
+  const discardedIndexes = new Set<number>();
+  for (const { total, sign, series } of podSeries) {
+    let [index, previousIndex] = [0, 0];
+    let last: Series['points'][number] | null = null;
+    for (const point of series.points) {
+      index = findNearestScrapeIndex(scrapes, point[0], index);
+      const increase = last === null ? 0 : point[1] - last[1];
+      if (increase >= 0 && Number.isFinite(increase)) sums[total][index] = (sums[total][index] ?? 0) + sign * increase;
+      else for (let tick = Math.min(previousIndex + 1, index); tick <= index; tick += 1) discardedIndexes.add(tick);
+      [last, previousIndex] = [point, index];
+    }
+  }
+  return scrapes.flatMap(([to], index) => {
+    const before = scrapes[index - 1];
+    if (before === undefined || discardedIndexes.has(index)) return [];
+    const requests = Math.max(0, sums.requests[index] ?? 0);
+    const failures = Math.min(requests, Math.max(0, sums.failures[index] ?? 0));
+    return [{ pod, from: before[0], to, requests, failures }];
+  });
+};
+
+/** Returns the index of the scrape nearest to a time, searching forward from the index `from`. */
+const findNearestScrapeIndex = (scrapes: Series['points'], at: Ms, from: number): number => {
+  const getDistance = (index: number): number => Math.abs((scrapes[index]?.[0] ?? 0) - at);
+  let index = from;
+  while (index + 1 < scrapes.length && getDistance(index + 1) <= getDistance(index)) index += 1;
+  return index;
+};

@@ -1,0 +1,87 @@
+// Finds incidents in stable's history. An incident does not show how failures usually arrive, and it would dominate any
+// variance estimate that includes it.
+
+import type { RequestCounts } from '../../../base/model/metric.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { addRequestCounts, computeFailureRatio, ZERO_COUNTS } from '../comparison/evidence.ts';
+import type { PodInterval } from './history.ts';
+
+const MIN_BLOCK_MS: Ms = 30_000;
+/**
+ * Apart from severe outages, at most this many periods with an unusual error rate are removed from stable's history as
+ * incidents. Any further ones are the service's usual bursts, which are needed to estimate the burst size.
+ */
+const MAX_INCIDENTS = 3;
+/**
+ * An outlier in stable's history is severe if its error rate is at least this far from the median. Severe outliers are
+ * removed as incidents however often they recur, as in a flapping outage.
+ */
+const MIN_SEVERE_DIFFERENCE = 0.1;
+/**
+ * An outlier in stable's history that is not severe counts as an incident only if its failures differ from the expected
+ * number by more than this share.
+ */
+const MIN_RELATIVE_DIFFERENCE = 0.5;
+/**
+ * To be an outlier, a period's failures must differ from the expected number by more than this many plus
+ * `MIN_STANDARD_DEVIATIONS` standard deviations. A few small bursts are then not an incident.
+ */
+const MIN_EXTRA_FAILURES = 12;
+const MIN_STANDARD_DEVIATIONS = 3;
+
+/** A run of consecutive time windows in stable's history whose error rates are outliers. */
+interface Episode {
+  readonly first: number;
+  last: number;
+  deviation: number;
+  isSevere: boolean;
+}
+
+/**
+ * Removes the severe and the largest incidents from stable's history. An incident is a period in which the error rate
+ * of all pods together was far from its median.
+ */
+export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms): readonly PodInterval[] => {
+  const blockMs = Math.max(MIN_BLOCK_MS, scrapeMs);
+  const getBlockIndex = ({ from, to }: PodInterval): number => Math.floor((from + to) / 2 / blockMs);
+  const blocks = new Map<number, RequestCounts>();
+  for (const interval of intervals.toSorted((a, b) => getBlockIndex(a) - getBlockIndex(b)))
+    if (interval.requests > 0)
+      blocks.set(
+        getBlockIndex(interval),
+        addRequestCounts(blocks.get(getBlockIndex(interval)) ?? ZERO_COUNTS, interval),
+      );
+
+  const incidents = findErrorRateOutlierPeriods(blocks)
+    .sort((a, b) => b.deviation - a.deviation)
+    .filter(({ isSevere }, rank) => isSevere || rank < MAX_INCIDENTS);
+  // An incident starts and ends in the middle of a time window, so the windows before and after it are removed too.
+  return intervals.filter((interval) =>
+    incidents.every(({ first, last }) => getBlockIndex(interval) < first - 1 || getBlockIndex(interval) > last + 1),
+  );
+};
+
+/**
+ * Finds the periods whose error rate is far from the median. If an incident fills most of the history, the healthy
+ * period is found instead. That does no harm, because removing it also leaves a steady error rate.
+ */
+const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>): Episode[] => {
+  const rates = [...blocks.values()].map(computeFailureRatio).sort((a, b) => a - b);
+  const medianRate = rates[(rates.length - 1) >> 1] ?? 0;
+  const episodes: Episode[] = [];
+  for (const [index, { requests, failures }] of blocks) {
+    const expected = medianRate * requests;
+    const deviation = Math.abs(failures - expected);
+    const isSevere = deviation >= MIN_SEVERE_DIFFERENCE * requests;
+    const isBeyondChance = deviation > MIN_EXTRA_FAILURES + MIN_STANDARD_DEVIATIONS * Math.sqrt(expected);
+    if (!isBeyondChance || !(isSevere || deviation > MIN_RELATIVE_DIFFERENCE * expected)) continue;
+
+    const previous = episodes.at(-1);
+    if (previous?.last === index - 1) {
+      previous.last = index;
+      previous.deviation += deviation;
+      previous.isSevere ||= isSevere;
+    } else episodes.push({ first: index, last: index, deviation, isSevere });
+  }
+  return episodes;
+};

@@ -1,0 +1,253 @@
+import type { DispersionSums, RequestCounts } from '../../../base/model/metric.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import type { PodInterval } from './history.ts';
+import { withoutIncidents } from './incidents.ts';
+
+/** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */
+export const DEFAULT_TOLERANCE = 1.1;
+/**
+ * The canary is never allowed more than this multiple of stable's failure ratio. If stable's pods differ by more, one
+ * of them is broken, and it must not set the standard for the canary.
+ */
+const MAX_TOLERANCE = 2;
+const BLOCK_LENGTHS_MS = [5_000, 30_000, 60_000] as const;
+/**
+ * A new estimate of the dispersion factor (phi) must exceed the current one by this many standard errors, and by
+ * `MIN_RELATIVE_INCREASE`. An estimate that is inflated by chance would hide small regressions.
+ */
+const MIN_STANDARD_ERRORS = 3;
+const MIN_RELATIVE_INCREASE = 0.05;
+/**
+ * To reveal bursts of failures, this many consecutive time windows of stable's history are compared with each other.
+ */
+const NEIGHBOUR_BLOCK_COUNT = 6;
+/**
+ * A burst size that is estimated from neighbouring time windows must be significant by this many standard errors. The
+ * limit is lower than for a comparison of pods, because there are few windows and an underestimate rolls back good
+ * releases.
+ */
+const MIN_NEIGHBOUR_STANDARD_ERRORS = 2.5;
+
+export interface OverdispersionEstimate {
+  readonly phi: number;
+  readonly tolerance: number;
+}
+
+/** One pod's requests and failures in one time window of stable's history. */
+interface PodBlockCounts extends RequestCounts {
+  readonly pod: string;
+}
+
+/**
+ * Counts that are compared with each other, such as those of all pods in one time window. Independent failures would be
+ * split among them in proportion to their requests.
+ */
+type CellGroup = readonly PodBlockCounts[];
+
+/**
+ * Estimates the dispersion factor (phi) and the tolerance from stable's history, after removing incidents.
+ *
+ * The history is cut into time windows, called blocks. Independent failures in a block are split between the pods in
+ * proportion to their requests. Bursts of size c multiply the variance of that split by c, and this factor is phi.
+ * Errors that hit all pods cancel out, as they do in the evidence score.
+ *
+ * The largest estimate over several block lengths is used, because a problem on one pod can last. Only a significant
+ * estimate is accepted, because a noisy one would do more harm than good. With few failures, only large bursts are
+ * significant, such as a handful on one pod in one block.
+ *
+ * Neighbouring blocks are compared too. That is the only possible comparison for a single pod or a router. It also
+ * reveals bursts that a proxy's retries spread over several pods.
+ */
+export const estimateDispersionAndTolerance = (
+  history: readonly PodInterval[],
+  canaryPods: number,
+): OverdispersionEstimate => {
+  const intervals = withoutIncidents(history, computeMedianScrapeInterval(history));
+  const blocks = groupCountsForEachWindowLength(intervals);
+  const [shortestBlocks = []] = blocks;
+  const phiOverTime = selectSignificantDispersion(
+    [groupNeighbouringTimeWindows(shortestBlocks)],
+    MIN_NEIGHBOUR_STANDARD_ERRORS,
+  );
+  if (!canCompareFailuresByPod(shortestBlocks)) return { phi: phiOverTime, tolerance: DEFAULT_TOLERANCE };
+  const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
+  if (podEffects === null)
+    return { phi: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
+  // Lasting differences between stable's pods widen the canary's tolerance. They are factored out here, so that they do
+  // not also inflate the dispersion factor (phi).
+  const adjustForPodEffect = (cell: PodBlockCounts): PodBlockCounts => ({
+    ...cell,
+    requests: cell.requests * (podEffects.factors.get(cell.pod) ?? 1),
+  });
+  const widenedTolerance =
+    1 + 2 * podEffects.deviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / podEffects.factors.size);
+  return {
+    phi: Math.max(
+      phiOverTime,
+      selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjustForPodEffect)))),
+    ),
+    tolerance: Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, widenedTolerance)),
+  };
+};
+
+/**
+ * Estimates the dispersion factor (phi) from how the failures of all pods together vary over time. Incidents are not
+ * removed first, because the failures of one client's sticky session look like an incident and must be measured.
+ */
+export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
+  selectSignificantDispersion(groupCountsForEachWindowLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
+
+export const sumRequestCounts = (cells: readonly RequestCounts[]): RequestCounts => {
+  let [requests, failures] = [0, 0];
+  for (const cell of cells) {
+    requests += cell.requests;
+    failures += cell.failures;
+  }
+  return { requests, failures };
+};
+
+const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...sumRequestCounts(group) });
+
+// --- Time blocks ------------------------------------------------------------------
+
+const groupCountsForEachWindowLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
+  const scrapeMs = computeMedianScrapeInterval(intervals);
+  return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) =>
+    groupPodCountsByTimeWindow(intervals, ms),
+  );
+};
+
+const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
+  intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
+
+/**
+ * Groups each pod's counts into time windows of length `ms`. A scrape interval belongs to the window that contains its
+ * midpoint, and is skipped if it is longer than two windows.
+ */
+const groupPodCountsByTimeWindow = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
+  const blocks = new Map<number, Map<string, { requests: number; failures: number }>>();
+  for (const { pod, from, to, requests, failures } of intervals) {
+    if (requests === 0 || to - from > 2 * ms) continue;
+    const index = Math.floor((from + to) / 2 / ms);
+    const block = blocks.get(index) ?? new Map<string, { requests: number; failures: number }>();
+    blocks.set(index, block);
+    const cell = block.get(pod);
+    if (cell === undefined) block.set(pod, { requests, failures });
+    else {
+      cell.requests += requests;
+      cell.failures += failures;
+    }
+  }
+  return [...blocks].sort(([a], [b]) => a - b).map(([, block]) => [...block].map(([pod, cell]) => ({ pod, ...cell })));
+};
+
+/**
+ * Groups neighbouring time windows for comparison. Comparing neighbours reveals bursts of failures, but is hardly
+ * affected by a slow or lasting change of the error rate.
+ */
+const groupNeighbouringTimeWindows = (groups: readonly CellGroup[]): readonly CellGroup[] => [
+  ...Map.groupBy(groups.map(mergePodCounts), (_, index) => Math.floor(index / NEIGHBOUR_BLOCK_COUNT)).values(),
+];
+
+/** True if most failures occurred while more than one pod had requests. */
+const canCompareFailuresByPod = (groups: readonly CellGroup[]): boolean => {
+  const countFailures = (subset: readonly CellGroup[]): number => sumRequestCounts(subset.map(mergePodCounts)).failures;
+  return 2 * countFailures(groups.filter(({ length }) => length > 1)) > countFailures(groups);
+};
+
+// --- Dispersion estimates ---------------------------------------------------------
+
+interface DispersionEstimate {
+  /** The variance of how failures are split, as a multiple of the variance expected by chance. */
+  readonly value: number;
+  /** The standard error of the dispersion estimate under the null hypothesis of independent failures. */
+  readonly error: number;
+}
+
+/**
+ * Selects the dispersion factor (phi) from estimates over increasingly long time windows. Longer windows give noisier
+ * estimates, so each one is only accepted if it is significantly above the result so far.
+ */
+const selectSignificantDispersion = (
+  candidates: readonly (readonly CellGroup[])[],
+  standardErrors = MIN_STANDARD_ERRORS,
+): number =>
+  candidates.reduce((phi, groups) => {
+    const { value, error } = estimateDispersionFromFailureSplit(groups);
+    return value > phi * (1 + Math.max(MIN_RELATIVE_INCREASE, standardErrors * error)) ? value : phi;
+  }, 1);
+
+/**
+ * Estimates the dispersion factor from how unevenly failures are split within each group of pods or time windows. With
+ * equal request counts, it equals Pearson's chi-squared divided by its degrees of freedom.
+ *
+ * Each group is weighted by its failures, because failures produce the evidence. Deviations are not normalised pod by
+ * pod, so one failure on a pod with few requests has little effect. The expected mean and variance are those of a
+ * multinomial distribution.
+ */
+const estimateDispersionFromFailureSplit = (groups: readonly CellGroup[]): DispersionEstimate =>
+  toDispersionEstimate(groups.reduce(addFailureSplitToDispersionSums, EMPTY_DISPERSION_SUMS));
+
+export const EMPTY_DISPERSION_SUMS: DispersionSums = { failures: 0, deviation: 0, expected: 0, variance: 0 };
+
+export const addFailureSplitToDispersionSums = (
+  split: DispersionSums,
+  group: readonly RequestCounts[],
+): DispersionSums => {
+  const { requests, failures } = sumRequestCounts(group);
+  if (failures === 0) return split;
+  let [deviation, squares, cubes] = [split.deviation, 0, 0];
+  for (const cell of group) {
+    const share = cell.requests / requests;
+    deviation += (cell.failures - failures * share) ** 2;
+    squares += share ** 2;
+    cubes += share ** 3;
+  }
+  const variance =
+    2 * failures * (failures - 1) * (squares - 2 * cubes + squares ** 2) + 4 * failures * (cubes - squares ** 2);
+  return {
+    failures: split.failures + failures,
+    deviation,
+    expected: split.expected + failures * (1 - squares),
+    variance: split.variance + variance,
+  };
+};
+
+export const toDispersionEstimate = ({ deviation, expected, variance }: DispersionSums): DispersionEstimate =>
+  expected <= 0
+    ? { value: 1, error: 0 }
+    : { value: deviation / expected, error: Math.sqrt(Math.max(0, variance)) / expected };
+
+interface PodEffects {
+  /** Each pod's failure ratio as a multiple of the ratio of all pods together. */
+  readonly factors: ReadonlyMap<string, number>;
+  /** The standard deviation of the pods' relative failure ratios, after subtracting the part that chance explains. */
+  readonly deviation: number;
+}
+
+/**
+ * Estimates how much the pods' failure ratios differ over the whole history. Returns null unless the difference is
+ * statistically significant, after allowing for failures that come in bursts (`phi`).
+ */
+const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number): PodEffects | null => {
+  const sums = new Map<string, { failures: number; expected: number }>();
+  for (const group of groups) {
+    const { requests, failures } = sumRequestCounts(group);
+    for (const cell of group) {
+      const sum = sums.get(cell.pod) ?? { failures: 0, expected: 0 };
+      sum.failures += cell.failures;
+      sum.expected += (failures * cell.requests) / requests;
+      sums.set(cell.pod, sum);
+    }
+  }
+  const cells = [...sums].map(([pod, { failures, expected }]) => ({ pod, failures, requests: expected }));
+  const { value, error } = estimateDispersionFromFailureSplit([cells]);
+  if (value <= phi * (1 + MIN_STANDARD_ERRORS * error)) return null;
+  const totalFailures = sumRequestCounts(cells).failures;
+  const squares = cells.reduce((sum, { requests }) => sum + requests ** 2, 0);
+  const excessDeviation = (value - phi) * (totalFailures - squares / totalFailures);
+  return {
+    factors: new Map(cells.map(({ pod, failures, requests }) => [pod, requests === 0 ? 1 : failures / requests])),
+    deviation: Math.sqrt((excessDeviation / squares) * (cells.length / (cells.length - 1))),
+  };
+};

@@ -1,0 +1,182 @@
+// Estimates how bursty failures are while the rollout's steps run.
+import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } from '../../../base/model/metric.ts';
+import type { Calibration } from '../../../base/model/plan.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { addRequestCounts } from '../comparison/evidence.ts';
+import {
+  addFailureSplitToDispersionSums,
+  EMPTY_DISPERSION_SUMS,
+  toDispersionEstimate,
+} from './overdispersion-estimate.ts';
+
+/** One pod's counts between two scrapes. `at` is the time of the second scrape. */
+export interface PodScrapeCounts extends RequestCounts {
+  readonly pod: string;
+  readonly at: Ms;
+}
+
+/**
+ * The three comparisons that estimate the burst size. Pods are compared within short and within long time windows.
+ * Neighbouring short windows are also compared with each other, which works for a single pod too.
+ */
+const DISPERSION_VIEWS = [
+  { blocks: 1, by: 'pod' },
+  { blocks: 6, by: 'pod' },
+  { blocks: 12, by: 'time' },
+] as const;
+const BLOCK_MS: Ms = 5_000;
+
+/**
+ * Until stable has had enough failures to estimate the burst size, a size of at most this many failures is assumed. The
+ * cap ensures that a canary that fails every request is still detected at the first poll.
+ */
+export const MAX_ASSUMED_BURST_SIZE = 5;
+/**
+ * If stable has no failures, more than this many failures per canary scrape count as an outage instead of a few
+ * coinciding bursts.
+ */
+const OUTAGE_BURST_SIZE = 4 * MAX_ASSUMED_BURST_SIZE;
+/** Stable must have had this many bursts of failures before their estimated size is fully trusted. */
+const MIN_BURSTS_FOR_ESTIMATE = 4;
+/**
+ * A dispersion estimate is only fully trusted up to this standard error. For example, many failures on three pods
+ * within a single time window reveal little.
+ */
+const MAX_TRUSTED_STANDARD_ERROR = 0.25;
+/**
+ * Thresholds for the dispersion estimate, in standard errors. The estimate from short time windows counts only if it
+ * exceeds 1 by `seen`. It is then raised by `margin`, in case it is too low. The estimate from long windows replaces it
+ * if it is higher by `longer`.
+ */
+const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
+
+const EMPTY_VIEW: DispersionView = { split: EMPTY_DISPERSION_SUMS, block: 0, open: [] };
+
+export const createDispersionState = ({ phi }: Calibration): Overdispersion => ({
+  phi,
+  views: [],
+  failures: 0,
+  bursts: 0,
+});
+
+export const recordFailureBurstsOfTestedVersion = (
+  overdispersion: Overdispersion,
+  counts: readonly PodScrapeCounts[],
+): Overdispersion => {
+  const failingScrapes = counts.filter(({ failures }) => failures > 0);
+  const failures = failingScrapes.reduce((sum, podCounts) => sum + podCounts.failures, overdispersion.failures);
+  return { ...overdispersion, failures, bursts: overdispersion.bursts + failingScrapes.length };
+};
+
+/**
+ * Adds the counts of the reference version (usually stable) to the dispersion estimate, oldest first. They are grouped
+ * into time windows of at least `scrapeMs`, so that a window can contain several pods.
+ */
+export const addReferenceCountsToDispersionEstimate = (
+  overdispersion: Overdispersion,
+  counts: readonly PodScrapeCounts[],
+  scrapeMs: Ms,
+): Overdispersion => ({
+  ...overdispersion,
+  views: DISPERSION_VIEWS.map((definition, index) =>
+    addCountsToDispersionWindows(
+      overdispersion.views[index] ?? EMPTY_VIEW,
+      definition,
+      counts,
+      Math.max(BLOCK_MS, scrapeMs),
+    ),
+  ),
+});
+
+const addCountsToDispersionWindows = (
+  view: DispersionView,
+  { blocks, by }: (typeof DISPERSION_VIEWS)[number],
+  counts: readonly PodScrapeCounts[],
+  blockMs: Ms,
+): DispersionView => {
+  let { split, block } = view;
+  const cells = new Map(view.open);
+  for (const podCounts of counts) {
+    if (podCounts.requests === 0) continue;
+    const shortBlock = Math.floor(podCounts.at / blockMs);
+    if (Math.floor(shortBlock / blocks) > block) {
+      [split, block] = [addTimeWindowToDispersionSums(split, [...cells]), Math.floor(shortBlock / blocks)];
+      cells.clear();
+    }
+    const key = by === 'pod' ? podCounts.pod : String(shortBlock);
+    const existing = cells.get(key);
+    cells.set(key, existing === undefined ? podCounts : addRequestCounts(existing, podCounts));
+  }
+  return { split, block, open: [...cells] };
+};
+
+/** A time window with only one pod or scrape is skipped, because there is no split of failures to measure. */
+const addTimeWindowToDispersionSums = (split: DispersionSums, cells: DispersionView['open']): DispersionSums =>
+  cells.length < 2
+    ? split
+    : addFailureSplitToDispersionSums(
+        split,
+        cells.map(([, tally]) => tally),
+      );
+
+/**
+ * Reduces the dispersion estimate's unfinished time windows to sums before the state is saved. An unfinished window
+ * holds counts for every pod, so the saved state would otherwise grow with the number of pods.
+ */
+export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): Overdispersion => ({
+  ...overdispersion,
+  views: overdispersion.views.map(({ split, block, open }) => ({
+    split: addTimeWindowToDispersionSums(split, open),
+    block,
+    open: [],
+  })),
+});
+
+/**
+ * Estimates the dispersion factor (phi) from the reference version, which is usually stable. Both its history and this
+ * rollout are used. `confidence` ranges from 0 to 1.
+ */
+export const estimateReferenceDispersion = (
+  { views }: Overdispersion,
+  calibration: Calibration,
+): { readonly phi: number; readonly confidence: number } => {
+  const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
+    views.map(({ split, open }) => addTimeWindowToDispersionSums(split, open));
+  const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
+  const [shortEstimate, longEstimate] = [toDispersionEstimate(primarySums), toDispersionEstimate(longByPod)];
+  const shortPhi =
+    shortEstimate.value > 1 + STANDARD_ERROR_FACTORS.seen * shortEstimate.error
+      ? shortEstimate.value * (1 + STANDARD_ERROR_FACTORS.margin * shortEstimate.error)
+      : 1;
+  const phi = Math.max(
+    calibration.phi,
+    longEstimate.value > shortPhi * (1 + STANDARD_ERROR_FACTORS.longer * longEstimate.error)
+      ? longEstimate.value
+      : shortPhi,
+  );
+  const { history } = calibration;
+  const historyFailures =
+    history === null ? 0 : (history.ms / 1_000) * history.requestsPerSecond * history.failureRatio;
+  const rolloutConfidence = Math.min(
+    primarySums.failures / phi / MIN_BURSTS_FOR_ESTIMATE,
+    (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.error) ** 2,
+  );
+  return { phi, confidence: Math.min(1, historyFailures / phi / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence) };
+};
+
+/**
+ * Estimates the dispersion factor (phi), by which the log-likelihood ratio is divided.
+ *
+ * Phi is learned from stable's failures. Until stable has enough of them, the canary's mean burst size is blended in.
+ * Otherwise an early burst could roll back a good release: at 5% of the traffic, the first burst hits the canary in one
+ * of 20 releases.
+ */
+export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
+  const { phi, confidence } = estimateReferenceDispersion(overdispersion, calibration);
+  const meanCanaryBurst = overdispersion.failures / Math.max(1, overdispersion.bursts);
+  const hasStableNeverFailed =
+    confidence === 0 && overdispersion.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));
+  const assumedPhi =
+    hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
+  return phi + (1 - confidence) * Math.max(0, assumedPhi - phi);
+};

@@ -1,0 +1,45 @@
+// Measures stable's request rate just before the rollout, and how much that rate varies.
+import type { Calibration } from '../../../base/model/plan.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import type { PodInterval } from './history.ts';
+
+const BLOCK_MS: Ms = 60_000;
+/** The rate before the rollout is the mean of this many minutes. A longer period would lag behind the daily curve. */
+const RECENT_BLOCKS = 3;
+const MIN_BLOCKS = 5;
+/** With about 14 minutes of history, steady traffic rarely gives a higher estimate of the dispersion by chance. */
+const MAX_CHANCE_DISPERSION = 1.8;
+
+/** Sums the requests of all pods for each minute, oldest first. A scrape that spans two minutes is divided. */
+const sumRequestsByMinute = (intervals: readonly PodInterval[]): readonly number[] => {
+  const scrapeMs = intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
+  // The first and the last scrape interval are left out, because only some pods have been scraped in them.
+  const start = intervals.reduce((earliest, { from }) => Math.min(earliest, from), Number.POSITIVE_INFINITY) + scrapeMs;
+  const end = intervals.reduce((latest, { to }) => Math.max(latest, to), 0) - scrapeMs;
+  const blockCount = Math.max(0, Math.floor((end - start) / BLOCK_MS));
+  return Array.from({ length: blockCount }, (_, index) => {
+    const blockEnd = end - (blockCount - 1 - index) * BLOCK_MS;
+    return intervals.reduce((sum, { from, to, requests }) => {
+      const overlapMs = Math.min(to, blockEnd) - Math.max(from, blockEnd - BLOCK_MS);
+      return overlapMs > 0 ? sum + (requests * overlapMs) / (to - from) : sum;
+    }, 0);
+  });
+};
+
+/** Returns null if the history is too short or has no requests. */
+export const measureRecentRequestRate = (
+  intervals: readonly PodInterval[],
+): NonNullable<Calibration['traffic']> | null => {
+  const blocks = sumRequestsByMinute(intervals);
+  const total = blocks.reduce((sum, requests) => sum + requests, 0);
+  if (blocks.length < MIN_BLOCKS || total === 0) return null;
+  // Differences between neighbouring minutes measure the variance without the daily curve. For Poisson arrivals, their
+  // mean square is twice the mean count.
+  const squares = blocks.slice(1).reduce((sum, requests, index) => sum + (requests - (blocks[index] ?? 0)) ** 2, 0);
+  const dispersion = squares / (blocks.length - 1) / ((2 * total) / blocks.length);
+  return {
+    requests: blocks.slice(-RECENT_BLOCKS).reduce((sum, requests) => sum + requests, 0),
+    ms: RECENT_BLOCKS * BLOCK_MS,
+    dispersion: dispersion > MAX_CHANCE_DISPERSION ? dispersion : 1,
+  };
+};

@@ -1,0 +1,112 @@
+// Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary,
+// stable before its update, or an incident from before the canary existed.
+
+import { hasRelativeThreshold, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { Sample, ShortenedQuery } from '../../../base/model/sample.ts';
+import { type Expression, parsePromql } from '../../../base/promql/expression.ts';
+import {
+  comparesDifferentRanges,
+  isAverageOverRange,
+  isCounterRange,
+  isProportionalToEventCount,
+  listCanaryOrStableRangeSelectors,
+  type RangeSelector,
+} from '../../../base/promql/ranges.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { getVersionUnderTest } from '../metric-state.ts';
+
+const parseMetricPromql = ({ query, store, endpoint }: MeasuredSpec): Expression | null =>
+  store === undefined && endpoint === undefined ? parsePromql(query) : null;
+
+/** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
+const findEarliestQueryRangeStart = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  version: VersionRole,
+  expression: Expression | null,
+  rangeSelectors: readonly RangeSelector[],
+): Ms | null => {
+  if (comparesDifferentRanges(expression)) return null;
+  if (version === 'canary') return rollout.startedAt;
+  if (getVersionUnderTest(rollout) === 'stable')
+    return rangeSelectors.every(isCounterRange) ? rollout.stage.since : null;
+  return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? rollout.startedAt : null;
+};
+
+/**
+ * Shortens a version's query ranges so that they start where the analysed period begins, keeping the placeholders.
+ * Returns null if no range reaches further back.
+ */
+export const shortenQueryRanges = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  version: VersionRole,
+  now: Ms,
+): ShortenedQuery | null => {
+  const expression = parseMetricPromql(spec);
+  const rangeSelectors = listCanaryOrStableRangeSelectors(expression).filter(({ ms }) => ms > 0);
+  const at = findEarliestQueryRangeStart(rollout, spec, version, expression, rangeSelectors);
+  if (at === null) return null;
+  const seconds = Math.max(1, Math.floor((now - at) / 1_000));
+  const tooLongRanges = rangeSelectors.filter(({ ms }) => ms >= (seconds + 1) * 1_000);
+  if (tooLongRanges.length === 0) return null;
+  const query = tooLongRanges.reduceRight(
+    (text, { at: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
+    spec.query,
+  );
+  const earlierSelectors = tooLongRanges.map(({ selector, ms }) => `${selector}[${Math.floor(ms / 1_000) - seconds}s]`);
+  return { query, at, earlier: [...new Set(earlierSelectors)] };
+};
+
+/**
+ * True if a `rate` or `increase` query is below `min` for a harmless reason. Either the version had traffic for only
+ * part of the query's range, or the updated stable has only part of the traffic so far. `isShortened` is true if the
+ * query's range was cut to the analysed period.
+ */
+export const meetsProratedMinimum = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  value: number,
+  isShortened: boolean,
+  now: Ms,
+): boolean => {
+  if (spec.min === null || value <= 0 || value >= spec.min) return false;
+  const expression = parseMetricPromql(spec);
+  const rangeSelectors = listCanaryOrStableRangeSelectors(expression);
+  if (rangeSelectors.length === 0 || !isProportionalToEventCount(expression)) return false;
+  const shortestRangeMs = Math.min(...rangeSelectors.map(({ ms }) => ms));
+  if (getVersionUnderTest(rollout) === 'canary')
+    return (
+      rangeSelectors.every(({ functionName }) => functionName === 'rate') &&
+      value >= spec.min * computeQueryRangeShareWithCanaryData(rollout, shortestRangeMs, isShortened, now)
+    );
+  const isRate = rangeSelectors.every(
+    ({ functionName }) => functionName === 'irate' || (functionName === 'rate' && isShortened),
+  );
+  const rangeShare = isRate ? 1 : computeElapsedShareOfQueryRange(now - rollout.stage.since, shortestRangeMs);
+  const trafficShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  return value >= spec.min * rangeShare * trafficShare;
+};
+
+const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
+  range === 0 ? 1 : Math.min(1, elapsed / range);
+
+/**
+ * Returns the share of a query's range for which the canary has data. PromQL's `rate` reads too low by this factor. It
+ * divides by the whole range, but has no data before a new pod's first scrape or after its latest.
+ */
+const computeQueryRangeShareWithCanaryData = (
+  { traffic, plan, startedAt }: Rollout,
+  range: Ms,
+  isShortened: boolean,
+  now: Ms,
+): number => {
+  const elapsed = now - (traffic.firstAt ?? startedAt);
+  const scrapedMs = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
+  return computeElapsedShareOfQueryRange(scrapedMs, isShortened ? Math.min(range, now - startedAt) : range);
+};
+
+/** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */
+export const preferShortenedRangeSample = (sample: Sample | undefined): Sample | undefined =>
+  sample?.kind === 'value' ? (sample.cut ?? sample) : sample;

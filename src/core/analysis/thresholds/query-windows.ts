@@ -1,0 +1,92 @@
+// Computes how long a weight must be held before a query can measure it.
+
+import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { computeMinHoldForProviderDelay } from '../counting/planned-buckets.ts';
+
+/** A point is stamped with the start of its scrape, but can only be queried after the scrape has finished. */
+const INGESTION_DELAY_MS: Ms = 1_000;
+
+/** The index of a step, or `return` for a weight after the last step: full load, or the return of traffic to stable. */
+export type HoldStep = number | 'return';
+
+const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
+  Math.min(minWindowMs, (count * minWindowMs) / 4 + INGESTION_DELAY_MS);
+
+/**
+ * Returns the shortest window for a `rate`. It must contain two points of every pod, wherever in the interval the pod
+ * is scraped.
+ * https://prometheus.io/docs/prometheus/latest/querying/functions/#rate
+ */
+export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan, 2);
+
+/**
+ * True if a query's window must not contain data from before the current weight. In other steps, the window may start
+ * one scrape earlier, as it does for counter metrics.
+ *
+ * The canary had no users before the first step, and the last step decides for all users. If the weight is set by
+ * adding pods, the new pods have no earlier points. The return of traffic to the updated stable also needs its own
+ * window.
+ */
+const mustQueryWindowStayWithinStep = ({ steps, abilities }: Plan, hold: HoldStep): boolean =>
+  hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
+
+/**
+ * Returns how long a weight must be held before a query is first run: one scrape of each pod, or two for a rate over
+ * the window. If the step's interval allows it, the query waits longer, because a fuller window is less noisy.
+ */
+export const computeFirstQueryDelay = (plan: Plan, hold: HoldStep, query: string): Ms => {
+  const { minWindowMs } = plan.timings;
+  const lookback = classifyQueryLookback(query);
+  if (lookback === 'range') return minWindowMs;
+  if (lookback === 'nothing') return computeTimeForScrapes(plan, 1);
+  const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
+  return Math.max(
+    computeTimeForScrapes(plan, mustQueryWindowStayWithinStep(plan, hold) ? 2 : 1),
+    Math.min(interval, minWindowMs),
+  );
+};
+
+/** The scrapes that a new weight needs before a query can measure it. */
+export interface ScrapeRequirement {
+  /** The number of points that each pod needs since the weight was applied. */
+  readonly points: 1 | 2;
+  /** The minimum time that the weight is held, regardless of scrapes. */
+  readonly minHoldMs: Ms;
+  /**
+   * True if the query's window must contain no data from before the current weight. The other version's pods then need
+   * as many new points as those of the version under test.
+   */
+  readonly isWindowWithinStep: boolean;
+}
+
+/** Returns the scrapes that a query needs, or null if only elapsed time matters because the query has a fixed range. */
+export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string): ScrapeRequirement | null => {
+  const lookback = classifyQueryLookback(query);
+  if (lookback === 'range') return null;
+  // A point from the moment when the weight was applied does not reflect that weight yet.
+  if (lookback === 'nothing') return { points: 1, minHoldMs: INGESTION_DELAY_MS, isWindowWithinStep: false };
+  const isAlone = mustQueryWindowStayWithinStep(plan, hold);
+  const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
+  const leastMs = Math.max(INGESTION_DELAY_MS, Math.min(interval, plan.timings.minWindowMs));
+  return { points: isAlone ? 2 : 1, minHoldMs: leastMs, isWindowWithinStep: isAlone };
+};
+
+const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: MetricSpec): Ms =>
+  metric.kind === 'measured' ? computeFirstQueryDelay(plan, hold, metric.query) : plan.timings.counterMs;
+
+/**
+ * Returns the minimum time that a healthy step lasts. This is its configured interval, unless a metric that can fail
+ * the rollout needs longer to measure the new weight.
+ */
+export const computeMinStepDuration = (plan: Plan, hold: HoldStep): Ms => {
+  const configuredMs = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
+  const decidingMetrics = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
+  return Math.max(
+    configuredMs,
+    computeMinHoldForProviderDelay(plan, hold),
+    ...decidingMetrics.map((metric) => computeTimeUntilMeasurable(plan, hold, metric)),
+  );
+};

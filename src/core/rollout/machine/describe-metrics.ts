@@ -1,0 +1,69 @@
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { formatNumber, formatRate } from '../../../base/util/format.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { hasOnlyMeanLatency } from '../../analysis/comparison/slowdown.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { describeStepLogErrors } from './logs.ts';
+import { describeLoadErrorRates } from './phases/load.ts';
+import { toStepMetric } from './steps.ts';
+
+type PlannedMetric = Rollout['plan']['metrics'][number];
+
+/** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
+export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
+  [
+    ...rollout.metrics.map((state) => describeMetricState(rollout, state, now)),
+    describeLoadErrorRates(rollout),
+    describeStepLogErrors(rollout),
+  ]
+    .filter(Boolean)
+    .join('; ');
+
+/** Summarises one metric for the log, as in `errors: canary 2.7% (4/150), stable 0% (0/3,238)`. */
+export const describeMetricState = (rollout: Rollout, state: MetricState, now: Ms): string => {
+  const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
+  const bound = state.streams[0]?.bound ?? null;
+  const boundText = spec?.kind === 'latency' && bound !== null ? ` > ${formatNumber(bound, spec.unit ?? '')}` : '';
+  // A preset's metrics have names such as `http: latency`. The colon in the name is dropped, because the log line adds
+  // its own colon after the name.
+  return `${state.name.replace(': ', ' ')}${boundText}: ${spec === undefined ? 'no data' : formatMetricValues(rollout, spec, state, now)}`;
+};
+
+const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: MetricState, now: Ms): string => {
+  if (state.noDataSince !== null) return state.noDataWhy ?? 'no data';
+  const versions: readonly VersionRole[] =
+    getVersionUnderTest(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
+  if (spec.kind === 'measured' || hasOnlyMeanLatency(spec, state)) {
+    const stepMetric = toStepMetric(rollout, state);
+    const values: string[] = [];
+    for (const version of versions) {
+      const value = stepMetric[version];
+      if (value !== null) values.push(`${version} ${formatNumber(value, stepMetric.unit ?? '')}`);
+    }
+    return values.length === 0 ? 'no value yet' : values.join(', ');
+  }
+  const missingText = describeZeroRequestCount(rollout, spec, now);
+  if (versions.every((version) => state.step[version].requests === 0)) return missingText;
+  const slowSuffix = spec.kind === 'latency' ? ' slow' : '';
+  const rates: string[] = [];
+  for (const version of versions) {
+    const { requests, failures } = state.step[version];
+    const atLeast = state.hasOtherBuckets && version === state.subject ? 'at least ' : '';
+    if (requests > 0) rates.push(`${version} ${atLeast}${formatRate(failures, requests)}${slowSuffix}`);
+    else if (isVersionRouted(rollout, version)) rates.push(`${version} ${missingText}`);
+  }
+  return rates.join(', ');
+};
+
+/**
+ * Explains a request count of zero. There may still be traffic, because a counter's increase takes two scrapes, and a
+ * new pod must first be discovered.
+ */
+const describeZeroRequestCount = ({ stage, plan }: Rollout, spec: PlannedMetric, now: Ms): string => {
+  if (spec.kind !== 'measured' && spec.store !== undefined) return 'waiting for the metrics provider';
+  const isEarly = now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
+  return isEarly ? 'waiting for the next scrape' : 'request counters have not increased';
+};
+
+const isVersionRouted = ({ traffic: { wanted } }: Rollout, version: VersionRole): boolean =>
+  version === 'stable' ? wanted.canary < ALL_TRAFFIC : wanted.canary > 0 || wanted.mirror > 0 || wanted.cohort !== null;

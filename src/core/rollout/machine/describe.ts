@@ -1,0 +1,351 @@
+import { describeCheckKind } from '../../../base/model/checks.ts';
+import type { RolloutCommand } from '../../../base/model/command.ts';
+import { isWaitingForGroup } from '../../../base/model/group.ts';
+import type { JournalEntry } from '../../../base/model/journal.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { formatDuration, formatWeight } from '../../../base/util/format.ts';
+import { shortenMessage } from '../../../base/util/shorten.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { describeCheckStatusChange } from './describe-checks.ts';
+import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
+import { describeNewCanaryStartError } from './describe-pods.ts';
+import { describeStageStart, formatPodCount, isStageLoggedAtDebugLevel } from './describe-stages.ts';
+import { isDrainConfirmed } from './drain.ts';
+import { describeLoadErrorRates } from './phases/load.ts';
+import { recordRolloutEvent } from './record.ts';
+import { findStageDefinition, isTerminalPhase } from './stage.ts';
+import { hasStepPassedWithoutData } from './steps.ts';
+import { isAwaitingApproval } from './waiting.ts';
+
+/**
+ * Builds the log lines for one event, without side effects. Changes are logged at `info` or above, and polls and
+ * bookkeeping at `debug`.
+ */
+export const buildEventLogEntries = (
+  before: Rollout,
+  event: RolloutEvent,
+  after: Rollout,
+  recorded: Rollout = recordRolloutEvent(before, event),
+): readonly JournalEntry[] => [
+  ...describeMetricSamples(before, event, recorded),
+  ...describeErrorsAndWarnings(before, event, after),
+  ...describeNewWaitsForMetricData(before, event, after),
+  ...describeCommandResult(before, event, after),
+  ...describeApprovalRequest(before, event, after),
+  ...describeCheckUpdates(before, event, after),
+  ...describePassedStep(before, event, after),
+  ...describeStateTransition(before, event, after),
+  ...describeEnteredStage(before, event, after),
+  ...describeRolloutEnd(before, event, after),
+];
+
+const getLogGroupTitle = (rollout: Rollout): string => {
+  switch (rollout.phase) {
+    case 'preparing':
+      return 'Prepare';
+    case 'progressing': {
+      const step = rollout.plan.steps[rollout.step];
+      return `Step ${rollout.step + 1}/${rollout.plan.steps.length}: ${formatWeight(step?.weight ?? 0)}`;
+    }
+    case 'promoting':
+    case 'promoted':
+      return 'Promote';
+    case 'rolling-back':
+    case 'rolled-back':
+      return 'Roll back';
+    case 'halted':
+    case 'left':
+      return 'Result';
+  }
+};
+
+const createLogEntry = (
+  rollout: Rollout,
+  at: Ms,
+  text: string,
+  level: JournalEntry['level'] = 'info',
+): JournalEntry => ({
+  at,
+  group: getLogGroupTitle(rollout),
+  level,
+  text,
+});
+
+const joinSentences = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('. ');
+
+// --- heartbeat ----------------------------------------------------------------
+
+/** States the desired weight as a fact only once the router has confirmed it. */
+const describeConfirmedWeight = ({ traffic: { wanted, verified } }: Rollout): string => {
+  const confirmed = verified?.canary ?? 0;
+  if (confirmed === wanted.canary) return `at ${formatWeight(confirmed)}`;
+  return `last confirmed at ${formatWeight(confirmed)} (target ${formatWeight(wanted.canary)})`;
+};
+
+/** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
+export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
+  const weight = `Canary ${describeConfirmedWeight(rollout)}`;
+  const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
+  return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
+};
+
+const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
+  const { stage, paused, plan, step } = rollout;
+  if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
+  if (isAwaitingApproval(rollout)) return 'waiting for approval';
+  if (isWaitingForGroup(rollout)) return 'waiting for the other Deployments';
+  const intervalMs = plan.steps[step]?.intervalMs ?? 0;
+  if (hasStageFlag(stage, 'holdsStep') && stage.heldMs < intervalMs)
+    return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
+  if (rollout.waits.length > 0) return 'waiting for more data';
+  return `waiting for ${findStageDefinition(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
+};
+
+// --- analysis -----------------------------------------------------------------
+
+/**
+ * Describes the state right after the samples were recorded. The same event may also start a new weight, which resets
+ * the request counts.
+ */
+const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: Rollout): readonly JournalEntry[] => {
+  if (event.kind !== 'sampled') return [];
+  const effect = before.open.find(({ id }) => id === event.effect);
+  if (effect?.kind !== 'query') return [];
+  // The log lines are grouped under the phase in which the samples were taken, because a verdict on these samples may
+  // already have ended that phase.
+  const entries: JournalEntry[] = [];
+  for (const name of effect.metrics) {
+    const state = recorded.metrics.find((metric) => metric.name === name);
+    if (state === undefined) continue;
+    entries.push(createLogEntry(before, event.now, describeMetricState(recorded, state, event.now), 'debug'));
+  }
+  for (const state of recorded.metrics) {
+    const warning = describeNewSuspectMetric(before, state);
+    if (warning !== null) entries.push(createLogEntry(before, event.now, warning, 'warning'));
+  }
+  return entries;
+};
+
+/**
+ * Returns a warning if a metric has started to block the next weight, or if a dry-run metric would have rolled back for
+ * the first time. Returns null otherwise.
+ */
+const describeNewSuspectMetric = (before: Rollout, { verdict, wouldHave, name }: MetricState): string | null => {
+  const previousState = before.metrics.find((metric) => metric.name === name);
+  if (wouldHave !== null && previousState?.wouldHave === null)
+    return `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`;
+  const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
+  if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'hidesSuspectMetrics'))
+    return null;
+  return `Holding the weight. ${name}: ${verdict.explanation}`;
+};
+
+/** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
+const describeNewWaitsForMetricData = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
+  after.waits
+    .filter((wait) => wait.kind === 'no-data')
+    .filter(({ metric }) => !before.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
+    .map(({ why }) => createLogEntry(after, event.now, `Waiting for metrics (${why})`, 'warning'));
+
+const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
+    return [createLogEntry(before, event.now, joinSentences('Load test passed', describeLoadErrorRates(after)))];
+  const isPassed = ({ steps }: Rollout): boolean => steps[before.step]?.verdict === 'passed';
+  if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
+  const step = after.steps[before.step];
+  const outcome =
+    step !== undefined && hasStepPassedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
+  // The log line shows the metrics from before the next step began, because a new weight resets the request counts.
+  const metrics = describeAllMetrics(recordRolloutEvent(before, event), event.now);
+  return [createLogEntry(before, event.now, joinSentences(outcome, metrics))];
+};
+
+// --- errors -------------------------------------------------------------------
+
+const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (event.kind === 'written' && event.outcome.kind !== 'done') {
+    // A failed migration Job is not logged here, because the rollback that follows logs it.
+    if (event.outcome.code === 'migration-failed') return [];
+    return [createLogEntry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
+  }
+  if (event.kind === 'observe-failed' && before.stage.trouble !== event.reason) {
+    return [createLogEntry(before, event.now, `Could not read from the API server: ${event.reason}`, 'warning')];
+  }
+  if (event.kind === 'save-failed')
+    return [createLogEntry(before, event.now, `Could not save the rollout state: ${event.reason}`, 'warning')];
+  const loadError = after.load?.trouble ?? null;
+  // With `route: replicas`, the canary has no pod until the `shift` stage has started one. Errors of the requests that
+  // `load` generates are expected during that stage, and are not logged.
+  if (loadError !== null && loadError !== before.load?.trouble && !hasStageFlag(after.stage, 'setsStepWeight'))
+    return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
+  const warnings = after.warnings.slice(before.warnings.length);
+  const podError = describeNewCanaryStartError(before, event, after);
+  if (podError !== null) warnings.unshift(podError);
+  return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
+};
+
+const isServiceSelectorFallbackWrite = ({ open }: Rollout, id: number): boolean =>
+  open.some((effect) => effect.id === id && effect.kind === 'write' && effect.intent.kind === 'last-resort');
+
+/**
+ * Returns the replica count if this effect scales the canary up for the next weight during the current step, and
+ * otherwise null.
+ */
+const findScaleUpReplicasForNextWeight = ({ stage, open }: Rollout, id: number): number | null => {
+  const effect = hasStageFlag(stage, 'holdsStep') ? open.find((candidate) => candidate.id === id) : undefined;
+  const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
+  return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
+};
+
+// --- transitions --------------------------------------------------------------
+
+const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  const isSameStage = before.stage.name === after.stage.name && before.phase === after.phase;
+  if (
+    event.kind === 'observed' &&
+    isSameStage &&
+    before.stage.write.kind === 'done' &&
+    after.stage.write.kind === 'none'
+  )
+    return [createLogEntry(after, event.now, 'The last change is no longer in effect. Applying it again', 'warning')];
+  if (event.kind === 'cancel-requested' && isSameStage && after.phase === 'promoting') {
+    const text = 'Ignoring the cancellation, because finishing this stage is the safest option';
+    return [createLogEntry(after, event.now, text, 'warning')];
+  }
+  if (event.kind === 'written' && event.outcome.kind === 'done') {
+    if (isServiceSelectorFallbackWrite(before, event.effect)) {
+      const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
+      return [createLogEntry(after, event.now, text, 'warning')];
+    }
+    const prescaleReplicas = findScaleUpReplicasForNextWeight(before, event.effect);
+    if (prescaleReplicas !== null) {
+      const text = `Scaling the canary to ${formatPodCount(prescaleReplicas)} ahead of the next weight`;
+      return [createLogEntry(before, event.now, text)];
+    }
+  }
+  if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
+    return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
+  }
+  if (!hasStageFlag(before.stage, 'isFallbackToCanary') && after.stage.name === 'keep-canary') {
+    const isWeightUnchanged = after.traffic.wanted.canary === before.traffic.wanted.canary;
+    const trafficText = isWeightUnchanged
+      ? 'Traffic is unchanged'
+      : 'Shifting traffic to the canary, which passed the analysis';
+    const text = `Promotion stopped. ${after.reason?.text ?? ''}. ${trafficText}`;
+    return [createLogEntry(after, event.now, text, 'error')];
+  }
+  return [];
+};
+
+const describeEnteredStage = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  const isSameStage =
+    before.stage.name === after.stage.name && before.stage.since === after.stage.since && before.phase === after.phase;
+  const lines: JournalEntry[] = [];
+  if (hasDrainEnded(before, after)) {
+    const stage = before.stage.name === 'drain' ? before.stage : { ...before.stage, since: event.now };
+    const wasDrainConfirmed = [before, after].some((rollout) => isDrainConfirmed({ ...rollout, stage }, event.now));
+    lines.push(createLogEntry(before, event.now, wasDrainConfirmed ? 'Canary drained' : 'Drain period ended'));
+  }
+  const text = isSameStage && event.kind !== 'started' ? null : describeStageStart(after);
+  if (text !== null && !isTerminalPhase(after.phase))
+    lines.push(createLogEntry(after, event.now, text, isStageLoggedAtDebugLevel(after) ? 'debug' : 'info'));
+  return lines;
+};
+
+/** True if this transition ended the drain. That includes skipping the stage because the canary was already drained. */
+const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
+  if (before.stage.name === 'drain') return after.stage.name !== 'drain';
+  const isReturned = hasStageFlag(before.stage, 'precedesDrain');
+  return (
+    isReturned &&
+    after.traffic.firstAt !== null &&
+    after.stage.name !== 'drain' &&
+    hasStageFlag(after.stage, 'isCleanup')
+  );
+};
+
+const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (isTerminalPhase(before.phase) || !isTerminalPhase(after.phase)) return [];
+  const durationText = formatDuration(event.now - after.startedAt);
+  const reason = after.reason?.text ?? '';
+  switch (after.phase) {
+    case 'promoted':
+      return [createLogEntry(after, event.now, `Promoted after ${durationText}`)];
+    case 'rolled-back': {
+      // The whole reason was logged when the rollback began. An OOM kill may have been found only since then.
+      const wasLogged = before.phase === 'rolling-back' && after.reason?.cause !== 'oom-killed';
+      const images = after.plan.target.images.map(({ image }) => image);
+      const text = `Rolled back after ${durationText}. ${wasLogged ? shortenMessage(reason, images) : reason}`;
+      return [createLogEntry(after, event.now, text, 'error')];
+    }
+    case 'left':
+      return [createLogEntry(after, event.now, describePausedRollout(after, event.now), 'warning')];
+    default:
+      return [createLogEntry(after, event.now, `Halted after ${durationText}. ${reason}`, 'error')];
+  }
+};
+
+const describePausedRollout = (rollout: Rollout, now: Ms): string => {
+  const { plan, reason, paused } = rollout;
+  const remainingMs = Math.max(0, (paused?.since ?? now) + plan.conduct.holdMs - now);
+  return `Paused with the canary ${describeConfirmedWeight(rollout)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
+};
+
+// --- commands and approvals ---------------------------------------------------
+
+const describeCommandResult = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (event.kind !== 'commanded') return [];
+  const recordedCommand = after.asked.at(-1);
+  if (after.asked.length === before.asked.length || recordedCommand === undefined) return [];
+  const { command, now } = event;
+  const sender = command.by ?? 'a cluster user';
+  if (recordedCommand.refused !== null) {
+    const text = `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.refused}`;
+    return [createLogEntry(before, now, text, 'warning')];
+  }
+  const text = `Received \`${command.name}\` from ${sender}${describeCommandEffect(before, command, after)}`;
+  return [createLogEntry(before, now, text)];
+};
+
+const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after: Rollout): string => {
+  const weight = formatWeight(after.traffic.wanted.canary);
+  switch (name) {
+    case 'pause':
+      return `. Holding at ${weight} for up to ${formatDuration(after.plan.conduct.holdMs)} while the analysis continues`;
+    case 'resume':
+      return isAwaitingApproval(before) ? '. Step approved' : '';
+    case 'promote':
+      return before.phase === 'progressing' ? '. Skipping the remaining steps' : '';
+    case 'abort':
+      return '';
+  }
+};
+
+const describeApprovalRequest = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (!isAwaitingApproval(after) || isAwaitingApproval(before)) return [];
+  const { approvers, timeoutMs } = after.plan.conduct.approval;
+  const approversText = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
+  const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
+  const text = `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`;
+  return [createLogEntry(after, event.now, text)];
+};
+
+// --- workflows and Jobs -------------------------------------------------------
+
+/**
+ * Builds the log lines for status changes of workflow and Job checks. A failure is logged by the rollback that it
+ * causes.
+ */
+const describeCheckUpdates = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (before.workflows === after.workflows) return [];
+  const entries: JournalEntry[] = [];
+  for (const [index, check] of (after.workflows ?? []).entries()) {
+    const update = describeCheckStatusChange(before.workflows?.[index], check);
+    if (update === null) continue;
+    const text = `The ${describeCheckKind(check)} ${check.file} ${update.text}`;
+    entries.push(createLogEntry(after, event.now, text, update.level));
+  }
+  return entries;
+};

@@ -1,0 +1,225 @@
+import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { getRecheckDurationMs } from '../../analysis/recheck/doubt.ts';
+import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
+import { getDrainDeadline } from './drain.ts';
+import { getLogsPeriodStart, getLogsReadDueTime } from './logs.ts';
+import { computeCanaryShareOfLoadTest, shouldSendLoadTestRequests } from './phases/load.ts';
+import { getCurrentPlannedStep } from './phases/progressing.ts';
+import { findSmokeTestResult } from './phases/smoke.ts';
+import { listCheckWakeUpTimes, listDueCheckRequests, withDueChecksMarkedAsRequested } from './phases/workflows.ts';
+import { getPollDueTime, needsClusterPoll, selectClusterPollDetailLevel } from './poll-schedule.ts';
+import { findDueMetricsQuery, listQueryWakeUpTimes } from './query-schedule.ts';
+import { SAVE_RETRY_MS } from './record.ts';
+import { getAutoscalerResizeDueTime, getReplicasForFullLoad } from './sizing.ts';
+import { findStageDefinition, getStageChangeTime, isTerminalPhase } from './stage.ts';
+import { getEarliestAnalysisTime, isStepClockStopped } from './step-gate.ts';
+
+// Decides which effects a rollout needs at the moment: writes, polls, metric queries, saves and timers.
+
+/** The state, including the request counts, is saved at least this often. */
+const SAVE_INTERVAL_MS: Ms = 10_000;
+
+type NewEffect<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind }>, 'id' | 'since'>;
+
+/**
+ * Adds the effects that are due to the rollout's `open` list, from which the reconcile loop starts them. Only one poll,
+ * one metric query, one save and one timer are open at a time. So are one write that advances the rollout and one
+ * rollback write.
+ */
+export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
+  if (isTerminalPhase(rollout.phase)) return { ...rollout, open: [] };
+  const schedulers = [
+    scheduleStateSave,
+    scheduleStageWrite,
+    scheduleAutoscalerResize,
+    scheduleCommandAcknowledgement,
+    scheduleClusterPoll,
+    scheduleSmokeTests,
+    scheduleLoadTestRound,
+    scheduleWorkflowChecks,
+    scheduleMetricsQuery,
+    scheduleLogsRead,
+    scheduleWakeUpTimer,
+  ];
+  let current = rollout;
+  for (const schedule of schedulers) current = schedule(current, now);
+  return current;
+};
+
+const addOpenEffect = (
+  rollout: Rollout,
+  effect: { [Kind in Effect['kind']]: NewEffect<Kind> }[Effect['kind']],
+  now: Ms,
+): Rollout => ({
+  ...rollout,
+  open: [...rollout.open, { ...effect, id: rollout.nextEffect, since: now } as Effect],
+  nextEffect: rollout.nextEffect + 1,
+});
+
+const hasOpenEffect = (rollout: Rollout, kind: Effect['kind']): boolean =>
+  rollout.open.some((effect) => effect.kind === kind);
+
+/**
+ * Returns when the rollout's state must next be saved. Normally a failed save and a failed write share one retry time,
+ * so each delays the other. While a rollback returns traffic, the save has its own retry delay, so that it never delays
+ * the rollback.
+ */
+const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
+  const dueAt = savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS;
+  if (hasStageFlag(stage, 'rollsBackTraffic')) return Math.max(dueAt, savedAt + SAVE_RETRY_MS);
+  return stage.retryAt === RETRY_NEVER ? dueAt : Math.max(dueAt, stage.retryAt);
+};
+
+const scheduleStateSave = (rollout: Rollout, now: Ms): Rollout => {
+  if (now < getStateSaveDueTime(rollout) || hasOpenEffect(rollout, 'save')) return rollout;
+  return addOpenEffect(rollout, { kind: 'save', revision: rollout.revision }, now);
+};
+
+export const isRollbackWrite = (intent: WriteIntent): boolean =>
+  intent.kind === 'way-back' || intent.kind === 'last-resort';
+
+const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
+  const intent = findStageDefinition(rollout)?.intent(rollout) ?? null;
+  const { stage, open } = rollout;
+  if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
+  const lane = isRollbackWrite(intent) ? 'way-back' : 'forward';
+  if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
+  // The autoscaler's original `minReplicas` is not restored while a write that raises it is in flight. That write could
+  // land later, and leave the minimum raised.
+  if (hasStageFlag(stage, 'awaitsAutoscalerResize') && hasOpenEffect(rollout, 'resize')) return rollout;
+  // A write that advances the rollout waits until the state is saved. A rollback's write never waits for a save.
+  if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
+  return addOpenEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
+};
+
+const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
+  if (now < getAutoscalerResizeDueTime(rollout) || hasOpenEffect(rollout, 'resize')) return rollout;
+  return addOpenEffect(rollout, { kind: 'resize', replicas: getReplicasForFullLoad(rollout.plan) }, now);
+};
+
+/**
+ * Records the time of the first write that starts the promotion, gives the canary user traffic or rolls traffic back.
+ * The time is recorded when the write is sent, because the write may take effect whatever its response is.
+ */
+const recordWriteSent = (rollout: Rollout, intent: WriteIntent, now: Ms): Rollout => {
+  const { traffic } = rollout;
+  if (intent.kind === 'commit') return { ...rollout, committedAt: rollout.committedAt ?? now };
+  if (intent.kind === 'traffic' && doesCanaryServeUsers(rollout, intent.want))
+    return { ...rollout, traffic: { ...traffic, firstAt: traffic.firstAt ?? now } };
+  if (isRollbackWrite(intent))
+    return { ...rollout, traffic: { ...traffic, wayBackSentAt: traffic.wayBackSentAt ?? now } };
+  return rollout;
+};
+
+/**
+ * Schedules the removal of a command's annotation once the saved state records the command. No later run can then apply
+ * it twice.
+ */
+const scheduleCommandAcknowledgement = (rollout: Rollout, now: Ms): Rollout => {
+  const command = rollout.asked.find(({ acknowledged }) => !acknowledged);
+  if (command === undefined || rollout.savedRevision < rollout.revision || hasOpenEffect(rollout, 'acknowledge'))
+    return rollout;
+  const { name, rolloutId, by, id, raw } = command;
+  return addOpenEffect(rollout, { kind: 'acknowledge', command: { name, rolloutId, by, id, raw } }, now);
+};
+
+const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
+  if (hasOpenEffect(rollout, 'observe') || !needsClusterPoll(rollout) || now < getPollDueTime(rollout, now))
+    return rollout;
+  const depth = selectClusterPollDetailLevel(rollout, now);
+  const stage = findStageDefinition(rollout)?.watchedStage(rollout) ?? null;
+  return addOpenEffect(rollout, { kind: 'observe', want: rollout.traffic.wanted, stage, depth }, now);
+};
+
+const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {
+  if (rollout.stage.name !== 'smoke' || findSmokeTestResult(rollout) !== null) return rollout;
+  if (now < rollout.stage.retryAt || hasOpenEffect(rollout, 'smoke')) return rollout;
+  return addOpenEffect(rollout, { kind: 'smoke' }, now);
+};
+
+/**
+ * Schedules the next round of the requests that `load` generates, or cancels the current round if no more requests must
+ * be sent.
+ */
+const scheduleLoadTestRound = (rollout: Rollout, now: Ms): Rollout => {
+  if (!shouldSendLoadTestRequests(rollout))
+    return { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') };
+  if (hasOpenEffect(rollout, 'load')) return rollout;
+  return addOpenEffect(rollout, { kind: 'load', share: computeCanaryShareOfLoadTest(rollout) }, now);
+};
+
+const scheduleWorkflowChecks = (rollout: Rollout, now: Ms): Rollout => {
+  let current = withDueChecksMarkedAsRequested(rollout, now);
+  for (const request of listDueCheckRequests(current, now)) current = addOpenEffect(current, request, now);
+  return current;
+};
+
+const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
+  if (hasOpenEffect(rollout, 'query')) return rollout;
+  const query = findDueMetricsQuery(rollout, now);
+  return query === null ? rollout : addOpenEffect(rollout, { kind: 'query', ...query }, now);
+};
+
+const scheduleLogsRead = (rollout: Rollout, now: Ms): Rollout => {
+  if (hasOpenEffect(rollout, 'logs') || now < getLogsReadDueTime(rollout)) return rollout;
+  return addOpenEffect(rollout, { kind: 'logs', from: getLogsPeriodStart(rollout) }, now);
+};
+
+// --- the timer --------------------------------------------------------------
+
+/**
+ * Lists every time at which a deadline or an interval expires, so that the state machine must run again without any
+ * other event.
+ */
+const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
+  const { stage, plan, paused, approval } = rollout;
+  const { timings, conduct } = plan;
+  const stageTimeoutMs = findStageDefinition(rollout)?.deadlineMs(plan) ?? 0;
+  const changedAt = getStageChangeTime(stage);
+  const verifiedAt = stage.verifiedAt ?? stage.since;
+  const times = [
+    rollout.startedAt + rollout.leftMs + timings.timeoutMs,
+    stage.since + stageTimeoutMs,
+    changedAt + stageTimeoutMs,
+    stage.retryAt,
+    stage.since + timings.settleMs,
+    changedAt + timings.settleMs,
+    stage.since + timings.standMs,
+    verifiedAt + timings.returnMs,
+    verifiedAt + computeMinStepDuration(plan, 'return'),
+    verifiedAt + getRecheckDurationMs(plan, rollout.rechecks?.at(-1)?.doubt),
+    getDrainDeadline(rollout),
+    getAutoscalerResizeDueTime(rollout),
+    ...listCheckWakeUpTimes(rollout),
+  ];
+  if (paused !== null) times.push(paused.since + conduct.holdMs);
+  if (approval !== null) times.push(approval.since + conduct.approval.timeoutMs);
+  if (rollout.checks) times.push(now + timings.minWindowMs);
+
+  if (!hasOpenEffect(rollout, 'save')) times.push(getStateSaveDueTime(rollout));
+  if (!hasOpenEffect(rollout, 'observe') && needsClusterPoll(rollout)) times.push(getPollDueTime(rollout, now));
+  if (!hasOpenEffect(rollout, 'query')) times.push(...listQueryWakeUpTimes(rollout));
+  if (!hasOpenEffect(rollout, 'logs')) times.push(getLogsReadDueTime(rollout));
+
+  if (hasStageFlag(stage, 'holdsStep')) {
+    // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.
+    if (!isStepClockStopped(rollout)) times.push(now + getCurrentPlannedStep(rollout).intervalMs - stage.heldMs);
+    times.push(getEarliestAnalysisTime(rollout) + timings.noDataMs);
+  }
+  for (const { noDataSince } of rollout.metrics) {
+    if (noDataSince !== null) times.push(noDataSince + timings.noDataMs, noDataSince + timings.minWindowMs);
+  }
+  return times;
+};
+
+const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
+  const at = Math.min(...listWakeUpTimes(rollout, now).filter((instant) => instant > now));
+  if (!Number.isFinite(at)) return rollout;
+  const isSet = rollout.open.some((effect) => effect.kind === 'wake' && effect.at === at);
+  const keptEffects = rollout.open.filter((effect) => effect.kind !== 'wake' || effect.at === at);
+  if (isSet) return { ...rollout, open: keptEffects };
+  return addOpenEffect({ ...rollout, open: keptEffects }, { kind: 'wake', at }, now);
+};

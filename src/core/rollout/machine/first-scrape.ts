@@ -1,0 +1,100 @@
+// After the last step, three stages each set a weight and end as soon as the metrics reflect it: the canary at full
+// load, and the two stages that return traffic to the updated stable.
+
+import type { Plan } from '../../../base/model/plan.ts';
+import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { assessFirstResponsesAtFullLoad } from '../../analysis/comparison/full-load-responses.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
+import { MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
+import {
+  describeMissingStableRequests,
+  describeProviderDataWait,
+  listMetricsThatCanFailRollout,
+  listReasonsStepMustWait,
+} from './step-gate.ts';
+
+/** Extra time, so that a metric query sent at the last moment can still get its response. */
+const FINAL_QUERY_GRACE_MS: Ms = 15_000;
+
+/**
+ * Returns how long a stage waits for metrics at most, so that a provider without data cannot block a promotion for
+ * ever. A provider that scrapes only every few minutes may need longer than `no-data-timeout`.
+ */
+export const getMaxWaitForMetricsMs = (plan: Plan): Ms => {
+  const { noDataMs, minWindowMs } = plan.timings;
+  const minWaitMs = computeMinStepDuration(plan, 'return') + 2 * getMaxMetricsBucketWaitPerStep(plan);
+  return Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
+};
+
+const lacksQueryMeasurement = ({ plan, metrics }: Rollout, name: string): boolean =>
+  plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
+  metrics.some((metric) => metric.name === name && metric.measurements === 0);
+
+/** Describes a metric that has no data about the version under test at this weight. Returns null if all have data. */
+export const describeMissingData = (rollout: Rollout): string | null =>
+  listReasonsStepMustWait(rollout).find(
+    ({ kind, metric }) => kind === 'no-data' || lacksQueryMeasurement(rollout, metric),
+  )?.why ??
+  describeProviderDataWait(rollout) ??
+  describeMissingStableRequests(rollout);
+
+/** True if the requests at full load alone give evidence for some rate of errors or slowness above stable's. */
+const looksWorseAtFullLoad = ({ plan }: Rollout, { subject, streams }: MetricState): boolean =>
+  subject === 'canary' &&
+  streams
+    .flatMap(({ evidence }) => evidence.starts)
+    .some(({ step, logs }) => step === plan.steps.length && Math.max(...logs) >= Math.log(plan.judgement.holdOdds));
+
+/**
+ * True if the version under test has been analysed on enough requests at this weight, in scrapes that reach `returnMs`
+ * into it. With little traffic, it is enough that a whole scrape interval has been read since then.
+ */
+const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: Ms): boolean => {
+  const { recent, sampledAt, streams } = metric;
+  const { returnMs, counterMs } = rollout.plan.timings;
+  const dueAt = verifiedAt + returnMs;
+  const responses = assessFirstResponsesAtFullLoad(rollout, metric, verifiedAt);
+  // The first scrapes still hold requests of the last step, which make a fault look smaller than it is.
+  if (looksWorseAtFullLoad(rollout, metric) || responses === 'missing')
+    return (sampledAt ?? 0) >= verifiedAt + 2 * counterMs;
+  if ((sampledAt ?? 0) >= dueAt + counterMs) return true;
+  if (responses === 'unclear') return false;
+  const subject = getVersionUnderTest(rollout);
+  const readings = recent?.readings[subject] ?? [];
+  // A scrape only becomes evidence once the other version has been scraped too.
+  if (streams.some(({ evidence }) => evidence.subject.requests === 0)) return false;
+  const requests = readings.reduce((sum, { from, to, requests }) => {
+    const shareAtWeight = Math.max(0, to - Math.max(from, verifiedAt)) / Math.max(1, to - from);
+    return sum + requests * shareAtWeight;
+  }, 0);
+  return (readings.at(-1)?.to ?? 0) >= dueAt && requests >= MIN_MEANINGFUL_REQUESTS;
+};
+
+/** True if a problem stopped in the last recheck, and the canary has not had its weight for long enough since. */
+const mayOverloadReturn = ({ rechecks, skipsSteps }: Rollout, now: Ms): boolean => {
+  const recheck = rechecks?.at(-1);
+  return recheck?.outcome === 'recovered' && !skipsSteps && now - (recheck.restoredAt ?? now) < MAX_OVERLOAD_RETURN_MS;
+};
+
+/** Describes the wait for metrics that reflect the stage's weight. Returns null once they do, or the time is up. */
+export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): string | null => {
+  const { plan, stage, traffic } = rollout;
+  const verifiedAt = stage.verifiedAt ?? now;
+  const isCanaryTested = getVersionUnderTest(rollout) === 'canary' && traffic.wanted.canary === ALL_TRAFFIC;
+  const analysisText = isCanaryTested ? 'the analysis at full load' : 'the analysis of the updated stable';
+  if (now - verifiedAt < plan.timings.returnMs) return analysisText;
+  if (isCanaryTested && mayOverloadReturn(rollout, now)) return 'the problem to return at full load, or to stay away';
+  if (now - verifiedAt >= getMaxWaitForMetricsMs(plan)) return null;
+  const isScrapeMissing = listMetricsThatCanFailRollout(rollout).some(
+    ([{ kind, store }, metric]) =>
+      kind !== 'measured' &&
+      store === undefined &&
+      metric.noDataSince === null &&
+      !wasScrapedAtWeight(rollout, metric, verifiedAt),
+  );
+  return describeMissingData(rollout) ?? (isScrapeMissing ? analysisText : null);
+};

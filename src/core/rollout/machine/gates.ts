@@ -1,0 +1,36 @@
+// Handles the `until` input of a job that takes over a rollout. `until` sets a gate, at which a job ends and leaves the
+// rollout paused. Only a job that comes after that gate in the workflow may continue past it.
+
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
+import type { Until } from '../../../base/model/spec.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { formatWeight } from '../../../base/util/format.ts';
+import { isStableDeployedByUser, isStableUpdatedInPlace } from './phases/in-place.ts';
+
+export const formatUntilGate = (until: Until): string =>
+  `until: ${until.kind === 'promotion' ? 'promotion' : formatWeight(until.weight)}`;
+
+/** True if the rollout was paused at an `until` gate, or is waiting for the user's deploy step. */
+export const isAtUntilGate = (rollout: Rollout): boolean =>
+  (rollout.phase === 'left' && rollout.untilReached) ||
+  (isStableDeployedByUser(rollout) && hasStageFlag(rollout.stage, 'awaitsUserDeploy'));
+
+const joinWithAnd = (names: readonly string[]): string =>
+  names.length < 2 ? (names[0] ?? 'nothing') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+
+const findUntilPromotionProblem = (plan: Rollout['plan']): string | null =>
+  isStableUpdatedInPlace(plan) ? '`until: promotion` is not available with `promote-at: last-step`' : null;
+
+/** Returns why a resumed rollout cannot stop at the job's `until`. Returns null if it can, or if `until` is not set. */
+export const findUntilGateProblem = (until: Until | null, { plan, step, committedAt }: Rollout): string | null => {
+  if (until === null) return null;
+  if (committedAt !== null)
+    return `it is too late for \`until\`, because ${isStableUpdatedUnderTraffic(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
+  if (until.kind === 'promotion') return findUntilPromotionProblem(plan);
+  const remainingWeights = plan.steps.slice(step + 1).map(({ asked }) => asked);
+  if (remainingWeights.includes(until.weight)) return null;
+  const choices = remainingWeights.map(formatWeight);
+  if (findUntilPromotionProblem(plan) === null) choices.push('`promotion`');
+  return `\`until: ${formatWeight(until.weight)}\` does not match a remaining step. Remaining: ${joinWithAnd(choices)}`;
+};

@@ -1,0 +1,69 @@
+// Divides a rollout into numbered sections. A member of a group enters a section only when all members are ready for it.
+
+import type { Rollout, StageName } from '../../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import { ALL_TRAFFIC } from '../../../../base/util/units.ts';
+import { getCurrentPlannedStep } from '../phases/progressing.ts';
+
+const FIRST_STEP = 2;
+const AFTER_STEPS = FIRST_STEP + ALL_TRAFFIC + 1;
+
+export const SECTIONS = {
+  migrations: 0,
+  canaryStart: 1,
+  /** A member that wants to pause lets the others reach their own `until` gate, but never the promotion. */
+  pause: AFTER_STEPS,
+  fullLoad: AFTER_STEPS + 1,
+  commit: AFTER_STEPS + 2,
+  stableUpdate: AFTER_STEPS + 3,
+  trafficReturn: AFTER_STEPS + 4,
+  helmHandover: AFTER_STEPS + 5,
+  helmUpgrade: AFTER_STEPS + 6,
+  /** From this section on, the promotion cannot be undone. */
+  canaryRemoval: AFTER_STEPS + 7,
+  /** The lead applies the routes and deletes the copies of the config, so all canaries must be gone. */
+  finish: AFTER_STEPS + 8,
+  /**
+   * The lead's last tasks may write any member's stable. A member gives back its fields and reads its stable back only
+   * after they have ended.
+   */
+  end: AFTER_STEPS + 9,
+} as const;
+
+const FINISH_STAGES: readonly StageName[] = ['finish-application', 'clean-up-application'];
+const END_STAGES: readonly StageName[] = ['unclaim', 'verify-stable'];
+
+/** Steps are numbered by weight, because members can have different steps. An approval follows its step. */
+const getStepSection = (rollout: Rollout): number => {
+  const { asked, mirror } = getCurrentPlannedStep(rollout);
+  const section = FIRST_STEP + (mirror === undefined ? asked : 0);
+  return rollout.approval?.step === rollout.step ? section + 0.5 : section;
+};
+
+const getPromotionSection = ({ stage }: Rollout): number => {
+  if (hasStageFlag(stage, 'followsLastStep') || hasStageFlag(stage, 'isRecheck')) return SECTIONS.fullLoad;
+  if (hasStageFlag(stage, 'isPointOfNoReturn')) return SECTIONS.commit;
+  if (stage.name === 'helm-upgrade') return SECTIONS.helmUpgrade;
+  if (hasStageFlag(stage, 'isHelmHandover')) return SECTIONS.helmHandover;
+  if (hasStageFlag(stage, 'isTrafficReturn')) return SECTIONS.trafficReturn;
+  return hasStageFlag(stage, 'isCleanup') ? SECTIONS.canaryRemoval : SECTIONS.stableUpdate;
+};
+
+/** Returns the section that a member is in, or in which it has halted or paused. */
+export const getSection = (rollout: Rollout): number => {
+  const { stage } = rollout;
+  if (END_STAGES.includes(stage.name)) return SECTIONS.end;
+  if (FINISH_STAGES.includes(stage.name)) return SECTIONS.finish;
+  switch (rollout.reopensAs ?? rollout.phase) {
+    case 'preparing':
+      return stage.name === 'claim' || stage.name === 'prepare-application'
+        ? SECTIONS.migrations
+        : SECTIONS.canaryStart;
+    case 'progressing':
+      return getStepSection(rollout);
+    case 'promoting':
+      return getPromotionSection(rollout);
+    default:
+      return SECTIONS.canaryRemoval;
+  }
+};

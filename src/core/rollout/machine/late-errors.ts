@@ -1,0 +1,22 @@
+// After the point of no return, both Deployments run the new version. Comparing them cannot show that it has begun to
+// fail, so a promotion would end in green without a word about it.
+
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { formatRate, formatRatio } from '../../../base/util/format.ts';
+import { addRequestCounts, computeFailureRatio } from '../../analysis/comparison/evidence.ts';
+
+const MIN_ERROR_RATE_RISE = 0.1;
+const MIN_FAILURES = 20;
+
+/** Returns a warning if the error rate at the current weight is far above the canary's in its last step, or null. */
+export const describeLateErrors = ({ plan, metrics, steps }: Rollout): string | null => {
+  for (const { name, step } of metrics) {
+    if (!plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted')) continue;
+    const before = steps.at(-1)?.metrics.find((metric) => metric.name === name)?.canary ?? null;
+    const counts = addRequestCounts(step.canary, step.stable);
+    if (before === null || counts.failures < MIN_FAILURES) continue;
+    if (computeFailureRatio(counts) < before + MIN_ERROR_RATE_RISE) continue;
+    return `Metric "${name}": ${formatRate(counts.failures, counts.requests)} of requests failed after stable was updated, up from ${formatRatio(before)} in the last step. Unless an incident explains this, run \`command: rollback\``;
+  }
+  return null;
+};

@@ -1,0 +1,348 @@
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../../base/model/default-weights.ts';
+import { hasRelativeThreshold, type MetricSpec } from '../../../base/model/metric-spec.ts';
+import type {
+  Calibration,
+  Plan,
+  PlannedAnalysis,
+  PlannedCheck,
+  PlannedStep,
+  RunInfo,
+  Timings,
+} from '../../../base/model/plan.ts';
+import { toReplicaSteps } from '../../../base/model/pod-share.ts';
+import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
+import type { AnalysisSpec, Spec, StepSpec } from '../../../base/model/spec.ts';
+import type { Target } from '../../../base/model/target.ts';
+import type { RouterCapabilities } from '../../../base/model/traffic.ts';
+import { formatDuration, formatWeight } from '../../../base/util/format.ts';
+import {
+  ALL_TRAFFIC,
+  type BasisPoints,
+  type Json,
+  type Ms,
+  ok,
+  problem,
+  type Result,
+} from '../../../base/util/units.ts';
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/comparison/verdict.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
+import { computeMetricWeights } from '../../analysis/service/calibration.ts';
+import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
+import { getLoadStageDurationMs } from './phases/load.ts';
+
+/** The facts that pre-flight gathered before the first write, from which the plan is built. */
+export interface PlanInputs {
+  readonly target: Target;
+  readonly run: RunInfo;
+  readonly abilities: RouterCapabilities;
+  /** True if Helm will overwrite the route or the autoscaler. */
+  readonly yieldsToHelm?: boolean;
+  readonly settleMs: Ms;
+  /** How long a controller that owns the route may take to revert a change. It is 0 if no such controller is known. */
+  readonly revertMs: Ms;
+  readonly stableReplicas: number;
+  readonly stableTemplate: string;
+  readonly fromImages: Plan['fromImages'];
+  readonly uids: Plan['uids'];
+  readonly fieldOwners?: Plan['fieldOwners'];
+  readonly original: Json;
+  /**
+   * The scrape interval of the metrics provider. It is null if there are no metrics, or if it could not be determined.
+   */
+  readonly scrapeIntervalMs: Ms | null;
+  /**
+   * The scrape interval of the request counters, if the action scrapes them itself. Null if only the metrics provider's
+   * interval applies.
+   */
+  readonly counterIntervalMs: Ms | null;
+  /** The minimum time between two counter queries to the metrics provider. */
+  readonly paceMs: Ms;
+  readonly ahead?: Plan['ahead'] | undefined;
+  /** The configured metrics, with presets expanded. */
+  readonly metrics: readonly MetricSpec[];
+  /** The calibration from stable's history, for each metric that uses the sequential test. */
+  readonly calibrations: Readonly<Record<string, Omit<Calibration, 'part'>>>;
+  /** The number of objects that one routine poll of the cluster reads during a step. */
+  readonly readsPerPoll: number;
+  /** The user's smoke tests, with their ports resolved. */
+  readonly smoke: readonly PlannedCheck[];
+  readonly load?: Plan['load'] | undefined;
+  readonly profile?: Plan['profile'] | undefined;
+}
+
+/**
+ * The scrape interval to assume if the samples do not reveal it. Prometheus's `global.scrape_interval` is usually set
+ * to this value.
+ */
+export const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 15_000;
+/**
+ * The API requests per minute that polls may use during a step. The total budget is 60, and Lease renewals and saves
+ * take the rest.
+ */
+const MAX_POLL_REQUESTS_PER_MINUTE = 36;
+const MIN_POLL_INTERVAL_MS: Ms = 5_000;
+/** The default time for which each weight after the last step is analysed. Short intervals shorten it. */
+const MAX_RETURN_MS: Ms = 5_000;
+
+interface StepsWithFindings {
+  readonly steps: readonly PlannedStep[];
+  readonly findings: readonly Finding[];
+}
+
+export interface PlanWithFindings {
+  readonly plan: Plan;
+  readonly findings: readonly Finding[];
+}
+
+/**
+ * Builds the plan for the whole rollout. Returns a finding instead if the weights or the timeout cannot work, for
+ * example because there are too few pods.
+ */
+export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWithFindings, Finding> => {
+  const steps = planRolloutSteps(spec, inputs);
+  if (!steps.ok) return steps;
+  const comparisonFinding = checkStableHasTrafficToCompare(
+    spec.steps,
+    inputs.metrics,
+    inputs.target.selectors !== undefined,
+  );
+  if (comparisonFinding !== null) return problem(comparisonFinding);
+  const plan: Plan = {
+    target: inputs.target,
+    run: inputs.run,
+    abilities: inputs.abilities,
+    steps: steps.value.steps,
+    metrics: inputs.metrics,
+    fromImages: inputs.fromImages,
+    stableReplicas: inputs.stableReplicas,
+    stableTemplate: inputs.stableTemplate,
+    uids: inputs.uids,
+    ...(inputs.fieldOwners !== undefined && { fieldOwners: inputs.fieldOwners }),
+    original: inputs.original,
+    timings: computePlanTimings(spec, inputs),
+    judgement: buildPlannedAnalysis(spec.judgement, inputs),
+    conduct: spec.conduct,
+    watchdog: spec.watchdog,
+    promoteAt: spec.surroundings.promoteAt,
+    beside: [],
+    ...(inputs.yieldsToHelm === true && { yieldsToHelm: true }),
+    ...(inputs.ahead === undefined ? {} : { ahead: inputs.ahead }),
+    ...(inputs.load === undefined ? {} : { load: inputs.load }),
+    ...(inputs.profile === undefined ? {} : { profile: inputs.profile }),
+    ...(inputs.smoke.length === 0 ? {} : { smoke: inputs.smoke }),
+  };
+  const timeoutFinding = checkTimeoutCoversProviderDelay(plan);
+  if (timeoutFinding !== null) return problem(timeoutFinding);
+  return ok({
+    plan,
+    findings: [...steps.value.findings, ...checkFixedCanarySize(plan), ...checkScrapeInterval(inputs)],
+  });
+};
+
+/**
+ * Returns a finding if a good release could exceed `timeout` because each step waits for a delayed metrics provider.
+ */
+const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
+  const slackMs = getMaxMetricsBucketWaitPerStep(plan);
+  const neededMs = plan.steps.reduce((total, _, index) => total + computeMinStepDuration(plan, index) + slackMs, 0);
+  if (slackMs === 0 || neededMs < plan.timings.timeoutMs) return null;
+  const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(neededMs)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
+  return createFinding('timeout-too-short-for-provider', 'timeout', message, 'Raise `timeout`, or use fewer weights');
+};
+
+/**
+ * Returns a finding if a metric would have no stable traffic to compare with, because stable gets none at 100%. That
+ * affects a threshold relative to stable at any 100% step, and request counts if 100% is the first weight.
+ */
+const checkStableHasTrafficToCompare = (
+  steps: readonly StepSpec[],
+  metrics: readonly MetricSpec[],
+  hasBaseline: boolean,
+): Finding | null => {
+  const buildNoBaselineFinding = (message: string, advice: string): Finding =>
+    createFinding('weights-without-baseline', 'weights', message, advice);
+  const relativeMetric = metrics.find(
+    (metric) => metric.kind === 'measured' && hasRelativeThreshold(metric) && !metric.dryRun,
+  );
+  if (relativeMetric !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
+    return buildNoBaselineFinding(
+      `Metric ${relativeMetric.name} has a threshold relative to stable, but stable gets no traffic at 100%`,
+      hasBaseline ? 'Use an absolute threshold (`min` or `max`)' : 'Keep the weights below 100, or use `max`',
+    );
+  }
+  const countedMetric = metrics.find((metric) => metric.kind !== 'measured' && !metric.dryRun);
+  // With `route: selector`, a first weight of 100% is allowed, because the step at weight 0 before it measures stable's
+  // baseline.
+  if (countedMetric !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
+    return buildNoBaselineFinding(
+      `The first weight is 100%, so metric ${countedMetric.name} has no stable traffic to compare with`,
+      'Start with a small weight',
+    );
+  }
+  return null;
+};
+
+/**
+ * Rounds a weight to the nearest one that the router supports. A weight between 0% and 100% is never rounded to either
+ * of them.
+ */
+export const roundToRouterWeight = (weight: BasisPoints, granularity: BasisPoints): BasisPoints => {
+  if (weight === 0) return 0;
+  const nearest = Math.round(weight / granularity) * granularity;
+  return weight >= ALL_TRAFFIC ? ALL_TRAFFIC : Math.min(Math.max(nearest, granularity), ALL_TRAFFIC - granularity);
+};
+
+const planRolloutSteps = (spec: Spec, inputs: PlanInputs): Result<StepsWithFindings, Finding> => {
+  if (inputs.abilities.unit === 'pods') return planReplicaSteps(spec, inputs);
+  const steps = planWeightedSteps(spec, inputs).map((step) => withConfiguredCanarySize(step, spec));
+  return ok({ steps, findings: [] });
+};
+
+const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs): readonly PlannedStep[] => {
+  const countPodsForShare = (share: BasisPoints): number =>
+    Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
+  const hasCohort = spec.match !== undefined;
+  // The share of the requests that `match` selects is unknown, so the canary starts with enough pods for its highest
+  // weight in this rollout.
+  const maxWeight = spec.surroundings.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
+  const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, approval }): PlannedStep => {
+    const weight = roundToRouterWeight(configuredWeight, abilities.granularity);
+    const step = {
+      asked: configuredWeight,
+      weight,
+      intervalMs,
+      canaryReplicas: countPodsForShare(hasCohort ? Math.max(maxWeight, weight) : weight),
+      approval,
+    };
+    return hasCohort && weight === 0 ? { ...step, match: true } : step;
+  });
+  const { mirror } = spec;
+  if (mirror === undefined) return steps;
+  const firstWeightedIndex = steps.findIndex(({ weight }) => weight > 0);
+  const { intervalMs } = steps[firstWeightedIndex] ?? { intervalMs: MIN_POLL_INTERVAL_MS };
+  return steps.toSpliced(hasCohort ? 0 : firstWeightedIndex, 0, {
+    asked: 0,
+    weight: 0,
+    intervalMs,
+    canaryReplicas: countPodsForShare(mirror),
+    approval: false,
+    mirror,
+  });
+};
+
+/**
+ * Applies the configured canary size to a step. A fixed size does not apply at 100%, where the canary needs as many
+ * pods as stable.
+ */
+const withConfiguredCanarySize = (step: PlannedStep, { canarySize }: Spec): PlannedStep => {
+  if (canarySize === undefined) return step;
+  return canarySize.isFixed && step.weight < ALL_TRAFFIC
+    ? { ...step, canaryReplicas: canarySize.replicas, isFixedSize: true }
+    : { ...step, canaryReplicas: Math.max(step.canaryReplicas, canarySize.replicas) };
+};
+
+const checkFixedCanarySize = ({ steps, stableReplicas }: Plan): readonly Finding[] => {
+  const lastFixedStep = steps.findLast(({ isFixedSize }) => isFixedSize);
+  const neededPods = Math.ceil(((lastFixedStep?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
+  if (lastFixedStep === undefined || neededPods <= lastFixedStep.canaryReplicas) return [];
+  const message = `At ${formatWeight(lastFixedStep.weight)} the canary needs ${neededPods} pods to match the load on stable's pods, and \`canary-replicas\` is ${lastFixedStep.canaryReplicas}`;
+  return [createFinding('canary-undersized', 'canary-replicas', message, 'Raise it, or use `min-canary-replicas`')];
+};
+
+/**
+ * Plans the steps for `route: replicas`. Steps that need the same number of pods are merged, and default weights above
+ * 50% are left out.
+ */
+const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<StepsWithFindings, Finding> => {
+  const isDefault = JSON.stringify(spec.steps.map(({ weight }) => weight)) === JSON.stringify(DEFAULT_WEIGHTS);
+  const configuredSteps: readonly StepSpec[] = isDefault
+    ? spec.steps.filter(({ weight }) => DEFAULT_REPLICA_WEIGHTS.includes(weight))
+    : spec.steps;
+  const replicaSteps = toReplicaSteps(
+    configuredSteps.map(({ weight }) => weight),
+    stableReplicas,
+  );
+  if (!replicaSteps.ok) {
+    const advice =
+      'Choose weights that fit the stable replica count, run more stable pods, or use a router that splits requests';
+    return problem(createFinding('weights-need-more-replicas', 'weights', replicaSteps.problem, advice));
+  }
+  const steps = replicaSteps.value.map(({ asked: configuredWeight, weight, canaryReplicas, merged }) => {
+    const step = configuredSteps.find((candidate) => candidate.weight === configuredWeight);
+    const intervalMs = step?.intervalMs ?? 60_000;
+    // If several configured weights were merged into one step, that step needs approval if any of them did.
+    const approval = configuredSteps.some(
+      (candidate) => candidate.approval && [configuredWeight, ...merged].includes(candidate.weight),
+    );
+    return { asked: configuredWeight, weight, intervalMs, canaryReplicas, approval };
+  });
+  const mergeFindings = replicaSteps.value
+    .filter(({ merged }) => merged.length > 0)
+    .map((step) => {
+      const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
+      return createFinding('weights-merged', 'weights', message);
+    });
+  return ok({ steps, findings: mergeFindings });
+};
+
+const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: PlanInputs): readonly Finding[] => {
+  // The measured scrape interval is rounded to seconds, because scrapes come a few milliseconds late, and an interval
+  // of 15s must not count as longer than 15s.
+  const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
+  if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return [];
+  const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
+  return [createFinding('scrape-interval-slow', 'metrics', message, 'Use a scrape interval of 15s or less')];
+};
+
+const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: PlanInputs): PlannedAnalysis => {
+  const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = spec;
+  const parts = computeMetricWeights(metrics);
+  const byName = Object.entries(calibrations).map(([name, calibration]) => [
+    name,
+    { ...calibration, part: parts[name] ?? 0 },
+  ]);
+  return {
+    ...ODDS_THRESHOLDS[odds],
+    minFailures: MIN_FAILURES_FOR_ROLLBACK,
+    minRequests,
+    ...(spec.isPerStep !== true && { carriesOver: true }),
+    requireEvidence,
+    ignoreFirstMs,
+    mode,
+    pods: spec.pods === 'dry-run' ? 'dry-run' : mode,
+    ...(spec.logs !== undefined && { logs: spec.logs }),
+    metrics: Object.fromEntries(byName),
+  };
+};
+
+const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
+  const scrapeMs = inputs.scrapeIntervalMs ?? (spec.metrics.length === 0 ? 1_000 : DEFAULT_SCRAPE_INTERVAL_MS);
+  const counterMs = inputs.counterIntervalMs ?? scrapeMs;
+  const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
+  return {
+    timeoutMs: spec.timeoutMs,
+    readyMs: spec.readyTimeoutMs,
+    drainMs: spec.drainMs,
+    noDataMs: spec.noDataTimeoutMs,
+    verifyMs: Math.max(60_000, 4 * inputs.settleMs),
+    settleMs: inputs.settleMs,
+    standMs: Math.max(inputs.settleMs, inputs.revertMs),
+    observeMs: Math.max(MIN_POLL_INTERVAL_MS, Math.ceil((inputs.readsPerPoll * 60_000) / MAX_POLL_REQUESTS_PER_MINUTE)),
+    counterMs,
+    sampleMs: Math.max(inputs.paceMs, Math.min(counterMs, DEFAULT_SCRAPE_INTERVAL_MS)),
+    minWindowMs: 4 * scrapeMs,
+    // Each stage after the last step also waits until the metrics reflect its weight.
+    returnMs: Math.max(2_000, Math.min(shortestIntervalMs / 4, MAX_RETURN_MS)),
+  };
+};
+
+/** Returns the shortest time that a successful rollout takes: the steps' intervals plus the known waits. */
+export const estimateMinRolloutDuration = (plan: Plan): Ms => {
+  const stepsMs = plan.steps.reduce(
+    (total, _, index) => total + computeMinStepDuration(plan, index),
+    getLoadStageDurationMs(plan),
+  );
+  const laterStages = (plan.abilities.allTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
+  return stepsMs + plan.timings.standMs + laterStages * computeMinStepDuration(plan, 'return');
+};

@@ -1,0 +1,346 @@
+import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { MetricState, Observation, Rollout } from '../../../base/model/rollout.ts';
+import type { Sample } from '../../../base/model/sample.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { formatCount } from '../../../base/util/format.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { isBaselineStep, withBaselineVerdict } from '../../analysis/comparison/baseline.ts';
+import { analyseCohort } from '../../analysis/comparison/cohort.ts';
+import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparison/comparing.ts';
+import { buildMetricInput } from '../../analysis/comparison/metric-input.ts';
+import { applyPresetChecksToVerdict } from '../../analysis/comparison/preset-verdicts.ts';
+import {
+  applyUncountedErrorsToVerdict,
+  trackUncountedServerErrors,
+} from '../../analysis/comparison/uncounted-errors.ts';
+import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/comparison/verdict.ts';
+import { POD_NAME_PATTERN } from '../../analysis/comparison/verdict-text.ts';
+import { type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
+import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting/counting.ts';
+import { getDirectScrapeInterval } from '../../analysis/counting/direct-scrape.ts';
+import { excludeEarlierCanarySamples } from '../../analysis/counting/earlier-canary.ts';
+import { withoutOtherVersionPods } from '../../analysis/counting/pod-filter.ts';
+import {
+  describeUnusableSample,
+  getVersionUnderTest,
+  markMetricWithoutData,
+  type SampleLookup,
+} from '../../analysis/metric-state.ts';
+import { withoutExpiredRecheckBaselines } from '../../analysis/recheck/expiry.ts';
+import { withLearnedDispersion } from '../../analysis/service/dispersion-learning.ts';
+import { withMeasuredServiceProfile } from '../../analysis/service/profile.ts';
+import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/thresholds/query-range.ts';
+import {
+  analyseThresholdMetric,
+  checkValueAgainstThresholds,
+  explainBreachCausedByOldVersion,
+} from '../../analysis/thresholds/threshold.ts';
+import { addMeasurementToTimeline } from '../../analysis/timeline.ts';
+import { getOtherVersion } from '../../analysis/versions.ts';
+import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
+
+/** Records the samples of one query in the state of their metrics, and updates the verdicts. */
+export const recordMetricSamples = (
+  rollout: Rollout,
+  names: readonly string[],
+  samples: readonly Sample[],
+  now: Ms,
+  queriedAt: Ms = now,
+): Rollout => {
+  const ownPodSamples = samples.map((sample) => withoutOtherVersionPods(sample, rollout.plan.target));
+  const results = rollout.metrics.map((metric): MetricUpdate => {
+    const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
+    if (spec === undefined || !names.includes(metric.name)) return { metric, dropped: [] };
+    const { metric: current, answers: getSample } = excludeEarlierCanarySamples(rollout, metric, spec, (version) =>
+      ownPodSamples.find((sample) => sample.metric === metric.name && sample.arm === version),
+    );
+    const rescheduledMetric: MetricState = {
+      ...current,
+      nextAt: computeNextQueryTime(getQueryIntervalMs(rollout, spec, now), queriedAt, now),
+    };
+    const recordSamples = (getSample: SampleLookup): MetricUpdate =>
+      spec.kind === 'measured'
+        ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), dropped: [] }
+        : updateCounterMetric(rollout, rescheduledMetric, spec, getSample, now);
+    if (spec.store !== undefined)
+      return recordDelayedSamples(rollout, rescheduledMetric, spec.store, {
+        getSample,
+        queriedAt,
+        now,
+        recordSamples,
+      });
+    const { metric: next, dropped } = recordSamples(getSample);
+    return {
+      metric: {
+        ...trackUncountedServerErrors(rollout, next, spec, getSample),
+        nextAt: Math.max(next.nextAt, now + getRetryAfterMs(samples)),
+      },
+      dropped,
+    };
+  });
+
+  let updatedRollout = withQueryAssumptionWarnings(withProviderLagWarning(rollout), samples, now);
+  updatedRollout = { ...updatedRollout, metrics: results.map(({ metric }) => metric) };
+  updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
+  const podsWithDecreasedCounters = results.flatMap(({ dropped }) => dropped);
+  updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
+  if (rollout.phase !== 'rolling-back') updatedRollout = withoutExpiredRecheckBaselines(updatedRollout);
+  const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
+    recordDryRunFailure(updatedRollout, metric, now),
+  );
+  return withMeasuredServiceProfile(withLargeFailureBurstWarnings({ ...updatedRollout, metrics }));
+};
+
+/**
+ * The number of failures per burst from which a warning is shown. With bursts of this size, a regression needs ten
+ * times as many failures to be detected.
+ */
+const MIN_LARGE_BURST_SIZE = 10;
+
+/**
+ * Warns once for each metric whose failures come in large bursts. The burst size comes from stable's history, or is
+ * learnt during the steps.
+ */
+const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
+  // While stable is tested, the bursts are the canary's, and no step is left to lengthen.
+  if (getVersionUnderTest(rollout) === 'stable') return rollout;
+  const newWarnings: string[] = [];
+  for (const { name, streams } of rollout.metrics) {
+    const errors = streams.find(({ bound }) => bound === null);
+    if (errors === undefined) continue;
+    const { phi } = withLearnedDispersion(getMetricCalibration(rollout.plan.judgement, name), errors);
+    const subject = `Metric "${name}": stable's failures come in bursts`;
+    if (phi < MIN_LARGE_BURST_SIZE || rollout.warnings.some((text) => text.startsWith(subject))) continue;
+    newWarnings.push(
+      `${subject} of about ${formatCount(phi)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,
+    );
+  }
+  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
+};
+
+const SHORTENED_RANGE_NOTE =
+  'its range overlaps an earlier canary, so only data since the start of this rollout is used';
+const PRORATED_MIN_NOTE = 'the canary has had traffic for only part of the `rate` range, so `min` is prorated';
+
+const listAssumptionsBehindQueryValue = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
+  const usedSample = sample.arm === 'canary' ? preferShortenedRangeSample(sample) : sample;
+  if (usedSample?.kind !== 'value') return [];
+  const isRangeShortened = usedSample !== sample;
+  const assumptions: string[] = [];
+  if (isRangeShortened) assumptions.push(SHORTENED_RANGE_NOTE);
+  if (usedSample.assumed !== undefined) assumptions.push(usedSample.assumed);
+  const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
+  const isMinProrated =
+    sample.arm === 'canary' &&
+    spec?.kind === 'measured' &&
+    meetsProratedMinimum(rollout, spec, usedSample.value, isRangeShortened, now);
+  if (isMinProrated) assumptions.push(PRORATED_MIN_NOTE);
+  return assumptions;
+};
+
+/**
+ * Adds a warning for each assumption that a `query` metric's value depends on. Each warning appears once per metric.
+ */
+const withQueryAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
+  const texts = samples
+    .filter(({ arm }) => arm === getVersionUnderTest(rollout))
+    .flatMap((sample) =>
+      listAssumptionsBehindQueryValue(rollout, sample, now).map((text) => `Metric "${sample.metric}": ${text}`),
+    );
+  const newWarnings = texts.filter((text) => !rollout.warnings.includes(text));
+  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
+};
+
+/**
+ * Warns that a pod's counters decreased without a restart. The warning appears only once, because other pods would
+ * repeat it.
+ */
+const withCounterDecreaseWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
+  if (pod === undefined || rollout.countersFell) return rollout;
+  const sourceText = POD_NAME_PATTERN.test(pod) ? `pod ${pod}` : 'series without a known pod';
+  const text = `Counters decreased without a container restart (${sourceText}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only increases above the highest value are analysed, so the counts are too low`;
+  return { ...rollout, countersFell: true, warnings: [...rollout.warnings, text] };
+};
+
+/** Uses a poll of the pods to detect which of them restarted and so reset their counters. */
+export const recordPodRestarts = (
+  metrics: readonly MetricState[],
+  { stable, canary }: Observation,
+): readonly MetricState[] =>
+  metrics.map((metric) =>
+    recordObservedContainerInstances(
+      recordObservedContainerInstances(metric, 'stable', stable?.lives ?? null),
+      'canary',
+      canary?.lives ?? null,
+    ),
+  );
+
+/**
+ * Returns when to query the metrics provider next. The interval is counted from the previous request, but a slow
+ * provider gets a break of at least half the interval after its response.
+ */
+const computeNextQueryTime = (intervalMs: Ms, queriedAt: Ms, now: Ms): Ms =>
+  Math.max(queriedAt + intervalMs, now + intervalMs / 2);
+
+/**
+ * For this long after a weight change, metrics are queried as often as they are scraped. A bad release does most of its
+ * harm before the first data at the new weight is analysed.
+ */
+const NEW_WEIGHT_PERIOD_MS: Ms = 10_000;
+/**
+ * The longest regular interval between two counter queries, so that a scrape is analysed soon even if scrapes are rare.
+ */
+const MAX_QUERY_INTERVAL_MS: Ms = 5_000;
+/** A stage that only waits for the next scrape asks for it at least this often. */
+const MAX_QUERY_INTERVAL_FOR_SCRAPE_MS: Ms = 2_000;
+
+const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
+  if (spec.kind === 'measured') return spec.everyMs;
+  const { counterMs } = rollout.plan.timings;
+  const sampleMs = Math.min(rollout.plan.timings.sampleMs, MAX_QUERY_INTERVAL_MS);
+  const isNew = isWeightRecentlySet(rollout, now);
+  if (hasStageFlag(rollout.stage, 'awaitsScrape'))
+    return Math.min(sampleMs, MAX_QUERY_INTERVAL_FOR_SCRAPE_MS, Math.max(500, counterMs / 2));
+  return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
+};
+
+/**
+ * Schedules the next query sooner for metrics whose pods the action scraped directly. The samples decide this and not
+ * the plan, because pods may stop responding, and a later job may have other RBAC permissions.
+ */
+const withFasterDirectScrapes = (rollout: Rollout, samples: readonly Sample[], queriedAt: Ms, now: Ms): Rollout => {
+  const names = samples.filter(({ isAhead }) => isAhead === true).map(({ metric }) => metric);
+  if (names.length === 0 || getRetryAfterMs(samples) > 0) return rollout;
+  const nextQueryAt = computeNextQueryTime(
+    getDirectScrapeInterval(rollout, isWeightRecentlySet(rollout, now)),
+    queriedAt,
+    now,
+  );
+  const metrics = rollout.metrics.map((metric) =>
+    names.includes(metric.name) ? { ...metric, nextAt: Math.min(metric.nextAt, nextQueryAt) } : metric,
+  );
+  return { ...rollout, metrics };
+};
+
+const isWeightRecentlySet = ({ steps }: Rollout, now: Ms): boolean =>
+  now - (steps.at(-1)?.startedAt ?? 0) < NEW_WEIGHT_PERIOD_MS;
+
+/** Returns the longest delay that a rate-limited metrics provider requested in these samples, or 0. */
+const getRetryAfterMs = (samples: readonly Sample[]): Ms =>
+  Math.max(0, ...samples.map((sample) => (sample.kind === 'error' ? (sample.retryAfterMs ?? 0) : 0)));
+
+/** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
+const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
+  const { plan, metrics, suspectedMs, step } = rollout;
+  const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
+    plan.metrics.find(({ name }) => name === state.name);
+  if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
+  if (isCountingMatchedUserTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
+  if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
+  const subject = getVersionUnderTest(rollout);
+  const inputs: MetricInput[] = [];
+  for (const state of metrics) {
+    const spec = findMetricSpec(state);
+    if (spec === undefined || spec.kind === 'measured' || state.subject !== subject) continue;
+    inputs.push(buildMetricInput(rollout, spec, state));
+  }
+  const verdicts = analyseMetrics(inputs, {
+    judgement: plan.judgement,
+    subject,
+    steps: countAnalysedSteps(rollout, subject),
+    step: getEvidenceStepIndex(rollout, subject),
+    isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
+    fullLoadStep: plan.steps.length,
+    isLast: step === plan.steps.length - 1,
+    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
+  });
+  const byName = new Map(inputs.map(({ spec }, index) => [spec.name, verdicts[index]]));
+  return metrics.map((metric) => {
+    const spec = findMetricSpec(metric);
+    const verdict = byName.get(metric.name);
+    if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
+    const withErrors = applyUncountedErrorsToVerdict(rollout, spec, metric, verdict);
+    return { ...metric, verdict: applyPresetChecksToVerdict(rollout, spec, metric, withErrors) };
+  });
+};
+
+/** Records the first time that a dry-run metric would have rolled the release back. */
+const recordDryRunFailure = (rollout: Rollout, metric: MetricState, now: Ms): MetricState => {
+  const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
+  const isDryRun = spec?.dryRun === true || rollout.plan.judgement.mode === 'dry-run';
+  if (!isDryRun || metric.wouldHave !== null || metric.verdict.kind !== 'failed') return metric;
+  return { ...metric, wouldHave: { at: now, step: rollout.step, explanation: metric.verdict.explanation } };
+};
+
+/**
+ * Selects which result of a `query` metric to analyse: the one for its full time range, or the one for a range that
+ * excludes older data. The shortened range is preferred for the canary.
+ *
+ * The updated stable has had traffic for only seconds, in which a good version may miss a threshold meant for minutes.
+ * Its shortened range is therefore used only if the full range, which includes the old version, fails.
+ */
+const selectSampleToAnalyse = (
+  spec: MeasuredSpec,
+  sample: Sample | undefined,
+  reference: number | null,
+): Sample | undefined => {
+  const isStableValue = sample?.arm === 'stable' && sample.kind === 'value';
+  if (isStableValue && checkValueAgainstThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
+  return preferShortenedRangeSample(sample);
+};
+
+const recordQueryMeasurement = (
+  rollout: Rollout,
+  metric: MetricState,
+  spec: MeasuredSpec,
+  getSample: SampleLookup,
+  now: Ms,
+): MetricState => {
+  const subject = getVersionUnderTest(rollout);
+  const reference = preferShortenedRangeSample(getSample(getOtherVersion(subject)));
+  // At full load, stable's value only reflects its health probes, so relative thresholds do not apply.
+  const isFullLoad = hasStageFlag(rollout.stage, 'isFullLoad');
+  const referenceValue = reference?.kind === 'value' && !isFullLoad ? reference.value : null;
+  const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
+  const noDataReason = describeUnusableSample(sample, subject);
+  if (noDataReason !== null || sample?.kind !== 'value')
+    return markMetricWithoutData(rollout, metric, noDataReason ?? `no value for ${subject}`, now);
+  const isRangeShortened = sample !== getSample(subject);
+  const limits = meetsProratedMinimum(rollout, spec, sample.value, isRangeShortened, now)
+    ? { ...spec, min: null }
+    : spec;
+  const result = checkValueAgainstThresholds(limits, sample.value, referenceValue, subject);
+  const value = { [subject]: sample.value, [getOtherVersion(subject)]: referenceValue } as Record<
+    VersionRole,
+    number | null
+  >;
+  // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
+  if (result.kind === 'unknown' && subject === 'canary' && !isFullLoad)
+    return markMetricWithoutData(
+      rollout,
+      { ...metric, value },
+      spec.maxDecrease === undefined
+        ? `\`max-increase\` needs a value above zero for ${getOtherVersion(subject)}; add \`max\``
+        : `\`max-decrease\` needs a value above zero for ${getOtherVersion(subject)}`,
+      now,
+    );
+  const isFailed = result.kind === 'failed';
+  const inheritedFailure =
+    isFailed && subject === 'stable' && !isRangeShortened ? explainBreachCausedByOldVersion(rollout, spec, now) : null;
+  if (inheritedFailure !== null) return markMetricWithoutData(rollout, { ...metric, value }, inheritedFailure, now);
+  const newFailures = Number(isFailed);
+  const measurements = metric.measurements + 1;
+  const failed = metric.failed + newFailures;
+  const failedInAll = metric.failedInAll + newFailures;
+  const verdict = analyseThresholdMetric(spec, {
+    measurements,
+    failed,
+    failedInAll,
+    why: isFailed ? result.why : null,
+    subject,
+  });
+  const counts = { value, measurements, failed, failedInAll, verdict };
+  const timeline = addMeasurementToTimeline(spec, metric, value, now);
+  return { ...metric, ...counts, timeline, noDataSince: null, noDataWhy: null, sampledAt: now };
+};

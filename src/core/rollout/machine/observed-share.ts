@@ -1,0 +1,143 @@
+// Computes the canary's observed share of the traffic, and checks it against the weight.
+
+import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import type { Reason } from '../../../base/model/reason.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { formatCount, formatWeight } from '../../../base/util/format.ts';
+import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
+import { computeMeasuredShare } from '../../analysis/counting/measured-share.ts';
+import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts';
+
+/**
+ * The fewest requests that are enough to reveal a serious fault in a version. If this many were expected and none
+ * arrived, that is not chance.
+ */
+export const MIN_MEANINGFUL_REQUESTS = 20;
+
+/** Returns the first metric that counts requests. The canary's traffic share is measured with it. */
+const findTrafficShareMetric = ({ plan, metrics }: Rollout): MetricState | undefined => {
+  const countedSpec = plan.metrics.find(({ kind }) => kind !== 'measured');
+  return metrics.find(({ name }) => name === countedSpec?.name);
+};
+
+/**
+ * Returns the canary's share of the request rate, or null if a version has not been counted yet. Rates are used
+ * because, in a short step, one version may have been counted for a scrape longer than the other.
+ */
+const computeCanaryShareOfRequestRate = ({ share, shareMs }: MetricState): number | null => {
+  // A state saved by an earlier version of the action does not record for how long each version's requests were
+  // counted. The share is then computed from counts instead of rates.
+  if (shareMs === undefined) return share.canary / (share.canary + share.stable);
+  if (shareMs.canary === 0 || shareMs.stable === 0) return null;
+  const canaryRate = share.canary / shareMs.canary;
+  const stableRate = share.stable / shareMs.stable;
+  return canaryRate / (canaryRate + stableRate);
+};
+
+/** Returns the share that the reports show, or null if it could not be measured at the current weight. */
+export const computeObservedShare = (rollout: Rollout): BasisPoints | null => {
+  const state = findTrafficShareMetric(rollout);
+  return state === undefined ? null : computeMeasuredShare(rollout, state);
+};
+
+/** Estimates the share from all scrapes at the current weight, even if they miss some pods. It only checks the weight. */
+export const estimateTrafficShare = (
+  rollout: Rollout,
+): {
+  readonly share: BasisPoints;
+  readonly canary: number;
+  readonly requests: number;
+  readonly scrapes: number;
+} | null => {
+  const state = findTrafficShareMetric(rollout);
+  if (state === undefined) return null;
+  const requests = state.share.canary + state.share.stable;
+  const canaryShare = computeCanaryShareOfRequestRate(state);
+  if (requests === 0 || state.shareScrapes === 0 || canaryShare === null) return null;
+  const { canary } = state.share;
+  const share = Math.round(canaryShare * ALL_TRAFFIC);
+  return { share, canary, requests, scrapes: state.shareScrapes };
+};
+
+/**
+ * Returns a lower bound for the canary's traffic share. It takes the lower of two estimates, because either can be too
+ * high. The share of the request rate is too high if one sample spans the time before the canary grew. The share of the
+ * request count is too high if stable was counted for a shorter time. The result is also corrected for stable pods that
+ * the metrics provider has not scraped, which inflate both.
+ */
+const computeCanaryShareLowerBound = (rollout: Rollout, state: MetricState): number => {
+  const { canary, stable } = state.share;
+  const share = Math.min(canary / (canary + stable), computeCanaryShareOfRequestRate(state) ?? 1);
+  return share / (share + (1 - share) / computeScrapedPodShare(rollout, state, 'stable'));
+};
+
+/**
+ * Assumptions about a single client that keeps its connection to the canary, and so raises the canary's traffic share
+ * above its weight. `rps` is the client's request rate. The extra share that is tolerated lies between `minShare` and
+ * `maxShare`.
+ */
+const STICKY_CLIENT = { rps: 2, minShare: 0.08, maxShare: 0.4 } as const;
+
+const computeRequestsPerSecond = ({ share, shareMs }: MetricState): number =>
+  (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
+
+const estimateStickyClientShare = (state: MetricState): number =>
+  Math.min(
+    STICKY_CLIENT.maxShare,
+    Math.max(STICKY_CLIENT.minShare, STICKY_CLIENT.rps / computeRequestsPerSecond(state)),
+  );
+
+/**
+ * Checks the canary's observed traffic share against its weight. A higher share, or no request where at least 20 were
+ * expected, means that the weight is not in effect. A lower share is only reported, because traffic may bypass the
+ * route to stable.
+ *
+ * The tolerance is at least three percentage points or four standard errors. It also allows for the versions' samples
+ * being one and a half scrapes apart.
+ */
+export const checkObservedShare = (rollout: Rollout): Reason | null => {
+  const observed = estimateTrafficShare(rollout);
+  const state = findTrafficShareMetric(rollout);
+  const { steps, abilities, target } = rollout.plan;
+  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingMatchedUserTraffic(rollout) || state === undefined)
+    return null;
+  // With sticky sessions, the router splits clients and not requests. A few busy clients can give the canary any share.
+  if (hasStickySessions(target)) return null;
+  // If the canary's own pods serve the `preview` input, the testers' requests add to the canary's traffic share, so the
+  // share cannot be checked.
+  if (
+    observed === null ||
+    abilities.unit === 'pods' ||
+    (target.preview?.own === null && !routesUsersByHeaderOrCookie(target))
+  )
+    return null;
+  const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
+  const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
+  // A metric that sees only some of the requests gives no reliable traffic share. That happens when several worker
+  // processes share one metrics port.
+  if (isPreset && state.isPartial === true) return null;
+  const expectedShare = rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / observed.requests);
+  const minTolerance = isPreset ? estimateStickyClientShare(state) : 0.03;
+  const tolerance =
+    Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
+  const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
+  // A recheck has shown that the router obeys the weight, and that a client's requests stay on the canary.
+  const hasStickyClient = rollout.rechecks?.some(
+    ({ outcome, doubt }) => outcome === 'continued' && doubt.signal !== 'overload' && doubt.signal !== 'unanswered',
+  );
+  if (!hasStickyClient && computeCanaryShareLowerBound(rollout, state) > expectedShare + tolerance) {
+    return buildUnconfirmedReason(
+      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(computeObservedShare(rollout) ?? observed.share)} of ${formatCount(observed.requests)} requests`,
+    );
+  }
+  // A canary without requests is not reported here if the metric comes from a preset. Presets have their own check for
+  // that, and its message also lists the other possible causes.
+  if (!isPreset && observed.canary === 0 && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
+    return buildUnconfirmedReason(
+      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,
+    );
+  }
+  return null;
+};

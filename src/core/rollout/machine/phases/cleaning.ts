@@ -1,0 +1,91 @@
+import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
+import { getWorkloadKind } from '../../../../base/model/workload-kind.ts';
+import { cleanUpApplicationStage, finishApplicationStage, isHandedOverToHelm } from './application.ts';
+import {
+  defineStage,
+  describeRouterStatusWait,
+  describeWaitForApiWrite,
+  describeWorkloadWait,
+  findFreshObservation,
+  isTrafficSplitByRouter,
+  type StageDefinition,
+  willCanaryBecomeStable,
+} from './stage-definition.ts';
+
+const describeRouteRestoreWait = (rollout: Rollout): string | null => {
+  const writeWait = describeWaitForApiWrite(rollout);
+  if (writeWait !== null) return writeWait;
+  if (findFreshObservation(rollout)?.restored !== true) return 'the route to be restored';
+  // A Knative Service holds both the pod template and the traffic split. It counts as restored only once its status
+  // shows that Knative has accepted the change.
+  return willCanaryBecomeStable(rollout) ? describeRouterStatusWait(rollout) : null;
+};
+
+const describeCanaryDeletionWait = (rollout: Rollout): string | null => {
+  const writeWait = describeWaitForApiWrite(rollout);
+  if (writeWait !== null) return writeWait;
+  const observation = findFreshObservation(rollout);
+  return observation !== null && observation.canary === null ? null : 'the canary Deployment to be deleted';
+};
+
+/**
+ * Builds the stage that restores the user's own canary Deployment. After a promotion, that Deployment keeps the new
+ * version, because the old one would be a downgrade for its users.
+ */
+const buildCanaryRestoreStage = ({ phase, undoes }: Rollout): WorkloadStage => ({
+  kind: 'give-back',
+  images: phase === 'promoting' && !undoes ? 'released' : 'found',
+});
+
+/**
+ * The stages that end every rollout. The canary Service is deleted only after the route has stopped referring to it,
+ * because a route to a missing Service returns 500 (Gateway API). If the route cannot be restored, the rollout halts.
+ * Any other object that is left behind causes only a warning.
+ */
+export const cleanupStages: readonly StageDefinition[] = [
+  defineStage('restore-route', 'promote-failed', {
+    applies: (rollout) => isTrafficSplitByRouter(rollout) && !isHandedOverToHelm(rollout),
+    intent: () => ({ kind: 'restore-route' }),
+    waitingFor: describeRouteRestoreWait,
+    onFailure: 'halt',
+  }),
+  defineStage('remove-preview', 'promote-failed', {
+    applies: ({ plan }) => plan.target.preview?.own != null,
+    intent: () => ({ kind: 'workload', stage: { kind: 'remove-preview' } }),
+    onFailure: 'go-on',
+  }),
+  defineStage('remove-canary', 'promote-failed', {
+    applies: (rollout) => getWorkloadKind(rollout.plan.target).canary === 'created',
+    intent: () => ({ kind: 'workload', stage: { kind: 'remove-canary' } }),
+    waitingFor: describeCanaryDeletionWait,
+    deadlineMs: ({ timings }) => timings.readyMs,
+    onFailure: 'go-on',
+  }),
+  defineStage('give-back', 'promote-failed', {
+    applies: ({ plan }) => getWorkloadKind(plan.target).canary === 'borrowed',
+    intent: (rollout) => ({ kind: 'workload', stage: buildCanaryRestoreStage(rollout) }),
+    watchedStage: buildCanaryRestoreStage,
+    waitingFor: (rollout) =>
+      describeWaitForApiWrite(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
+    deadlineMs: ({ timings }) => timings.readyMs,
+    onFailure: 'go-on',
+  }),
+  defineStage('remove-service', 'promote-failed', {
+    applies: ({ plan }) => plan.target.canaryService !== null,
+    intent: () => ({ kind: 'workload', stage: { kind: 'remove-service' } }),
+    onFailure: 'go-on',
+  }),
+  defineStage('remove-companions', 'promote-failed', {
+    applies: ({ plan }) => plan.target.companions.length > 0,
+    intent: () => ({ kind: 'workload', stage: { kind: 'remove-companions' } }),
+    onFailure: 'go-on',
+  }),
+  defineStage('release-autoscaler', 'promote-failed', {
+    applies: (rollout) => rollout.plan.target.autoscaler !== null && !isHandedOverToHelm(rollout),
+    intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
+    onFailure: 'go-on',
+  }),
+  finishApplicationStage,
+  cleanUpApplicationStage,
+  defineStage('unclaim', 'promote-failed', { intent: () => ({ kind: 'unclaim' }), onFailure: 'go-on' }),
+];

@@ -1,0 +1,247 @@
+import type { Plan } from '../../../../base/model/plan.ts';
+import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
+import {
+  doesHelmRunLast,
+  isCanaryAnalysedAtFullLoad,
+  isStableUpdatedUnderTraffic,
+} from '../../../../base/model/serving.ts';
+import type { Traffic } from '../../../../base/model/traffic.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/counting/planned-buckets.ts';
+import { computeMinStepDuration } from '../../../analysis/thresholds/query-windows.ts';
+import { describeDrainWait } from '../drain.ts';
+import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
+import { describeStableAutoscalerWait } from '../sizing.ts';
+import { getApplicationStageTimeoutMs, helmHandoverStages, isHandedOverToHelm } from './application.ts';
+import { cleanupStages } from './cleaning.ts';
+import { failoverStages } from './failover.ts';
+import {
+  computeCanaryWeightAfterFailedPromotion,
+  getCanaryReplicasForAllTraffic,
+  isCanaryDownAndStableUp,
+  isStableDeployedByUser,
+} from './in-place.ts';
+import { recheckStage } from './recheck.ts';
+import {
+  buildDesiredTraffic,
+  defineStage,
+  describeCanaryPodsWait,
+  describeWaitForApiWrite,
+  describeWeightVerificationWait,
+  findFreshObservation,
+  hasCanaryAutoscaler,
+  type StageDefinition,
+  willCanaryBecomeStable,
+} from './stage-definition.ts';
+import { verifyStableStage } from './verify-stable.ts';
+
+/** True if all traffic moves to the canary before stable is updated. */
+const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpdatedUnderTraffic(plan);
+/**
+ * True if stable is a separate Deployment that must be updated. Otherwise, as on Knative, the canary itself becomes
+ * stable when it is promoted.
+ */
+const needsStableUpdate = (rollout: Rollout): boolean => !willCanaryBecomeStable(rollout);
+/** True if the updated stable is analysed before it gets all traffic back. */
+const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
+
+/** The canary's weight when traffic starts to return to the updated stable, which then gets 20%. */
+const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
+
+/**
+ * Returns the traffic split with which traffic starts to return to the updated stable, which gets 20%. Stable keeps its
+ * share if it already has more, as with `promote-at: last-step`.
+ */
+const buildFirstTrafficSplitForUpdatedStable = (rollout: Rollout): Traffic =>
+  buildDesiredTraffic(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
+
+const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
+  kind: 'revert-stable',
+  images: plan.fromImages,
+  template: plan.stableTemplate,
+});
+
+// The timeout for stable's rolling update grows with its replicas, because the update may start its pods one at a time.
+// The canary serves all users meanwhile, and the Deployment's own progress deadline detects a stuck update.
+const getRollingUpdateTimeoutMs = ({ timings, stableReplicas }: Plan): Ms =>
+  timings.readyMs * Math.max(1, stableReplicas);
+
+const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
+
+const describeStableRolloutWait = (rollout: Rollout): string | null => {
+  const observation = findFreshObservation(rollout);
+  if (observation === null) return 'the status of stable';
+  if (observation.progress === null) return 'stable';
+  return observation.progress.kind === 'pending' ? observation.progress.waitingFor : null;
+};
+
+/** Describes the wait for the analysis of the updated stable, or returns null once it is over. */
+const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null => {
+  // When a promotion is undone, the reverted stable is not analysed, because its old version served all traffic before
+  // the rollout.
+  if (rollout.undoes) return null;
+  const hasWaitedMinimum = now - (rollout.stage.verifiedAt ?? now) >= rollout.plan.timings.returnMs;
+  return hasWaitedMinimum && isCanaryDownAndStableUp(rollout) ? null : describeWaitForMetricsAtWeight(rollout, now);
+};
+
+/** The updated stable is analysed with all traffic for as long as the canary drains, which costs no extra time. */
+const describeAnalysisDuringDrainWait = (rollout: Rollout, now: Ms): string | null => {
+  const isAnalysed = !rollout.undoes && rollout.plan.metrics.some(({ kind }) => kind !== 'measured');
+  // The canary must also have drained before it leaves the route for Helm.
+  const waitsForDrain = isAnalysed || isHandedOverToHelm(rollout);
+  return describeStableAnalysisWait(rollout, now) ?? (waitsForDrain ? describeDrainWait(rollout, now) : null);
+};
+
+const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
+  plan.timings.verifyMs +
+  computeMinStepDuration(plan, 'return') +
+  2 * getMaxMetricsBucketWaitPerStep(plan) +
+  plan.timings.noDataMs;
+
+/** True if the user's deploy step reset the route, which removed the canary's backend and its traffic. */
+const wasRouteResetByDeploy = ({ plan, observation }: Rollout): boolean =>
+  plan.conduct.until?.kind === 'promotion' && !isStableUpdatedUnderTraffic(plan) && observation?.restored === true;
+
+/** True if Helm has failed after the route was restored for it, so that stable already has all traffic. */
+const isRouteRestoredForHelm = ({ plan, undoes, observation }: Rollout): boolean =>
+  doesHelmRunLast(plan) && undoes && observation?.restored === true;
+
+/**
+ * The stages of a promotion: the canary is analysed with all traffic, stable is updated, and the traffic returns. From `commit` on
+ * there is no automatic rollback. A failure then halts the rollout, and the healthy version keeps serving. With
+ * `promote-at: last-step`, the canary keeps its last weight, and stable serves the rest during its rolling update.
+ */
+export const promotingStages: readonly StageDefinition[] = [
+  defineStage('capacity', 'canary-not-ready', {
+    applies: (rollout) =>
+      shouldCanaryTakeAllTraffic(rollout) &&
+      (hasCanaryAutoscaler(rollout) ||
+        (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getCanaryReplicasForAllTraffic(rollout) ||
+        (rollout.observation?.canary?.replicas ?? 0) < getCanaryReplicasForAllTraffic(rollout)),
+    intent: (rollout) => ({
+      kind: 'workload',
+      stage: { kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) },
+    }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
+    waitingFor: (rollout) =>
+      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
+    deadlineMs: ({ timings }) => timings.readyMs,
+  }),
+  defineStage('all-traffic', 'weight-not-confirmed', {
+    applies: shouldCanaryTakeAllTraffic,
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, ALL_TRAFFIC),
+    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    waitingFor: describeWeightVerificationWait,
+    deadlineMs: ({ timings }) => timings.verifyMs,
+  }),
+  defineStage('full-load', 'metric-no-data', {
+    applies: ({ plan }) => isCanaryAnalysedAtFullLoad(plan),
+    waitingFor: describeWaitForMetricsAtWeight,
+    deadlineMs: () => Number.POSITIVE_INFINITY,
+  }),
+  recheckStage,
+  defineStage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
+  defineStage('update-stable', 'promote-failed', {
+    applies: needsStableUpdate,
+    intent: () => ({ kind: 'workload', stage: { kind: 'update-stable' } }),
+    deadlineMs: (plan) => getApplicationStageTimeoutMs(plan),
+    onFailure: 'halt',
+  }),
+  // After `until: promotion`, the user's deploy step updates stable. The next two stages read stable and wait for that
+  // update. The normal sequence of stages skips them.
+  defineStage('read-stable', 'stable-not-updated', {
+    watchedStage: () => ({ kind: 'update-stable' }),
+    waitingFor: () => 'the status of stable',
+    deadlineMs: ({ timings }) => timings.readyMs,
+    onFailure: 'halt',
+  }),
+  defineStage('await-stable', 'stable-not-updated', {
+    watchedStage: () => ({ kind: 'update-stable' }),
+    waitingFor: describeStableRolloutWait,
+    deadlineMs: ({ timings }) => timings.readyMs,
+    onFailure: 'halt',
+  }),
+  ...failoverStages,
+  defineStage('stable-ready', 'promote-failed', {
+    applies: needsStableUpdate,
+    watchedStage: () => ({ kind: 'update-stable' }),
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
+    deadlineMs: getRollingUpdateTimeoutMs,
+    onFailure: 'halt',
+  }),
+  // This stage undoes a promotion, and is not part of the normal sequence. If the user has already deployed a hotfix to
+  // stable, the stage keeps the hotfix and waits for its rolling update.
+  defineStage('revert-stable', 'promote-failed', {
+    intent: (rollout) =>
+      isStableDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },
+    watchedStage: buildRevertStableStage,
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
+    deadlineMs: (plan) =>
+      getRollingUpdateTimeoutMs(plan) + (plan.target.application?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
+    onFailure: 'halt',
+  }),
+  defineStage('return-some', 'promote-failed', {
+    applies: (rollout) =>
+      needsStableUpdate(rollout) &&
+      shouldReturnTrafficInSteps(rollout) &&
+      rollout.plan.abilities.granularity < ALL_TRAFFIC &&
+      !isCanaryDownAndStableUp(rollout) &&
+      !wasRouteResetByDeploy(rollout) &&
+      buildFirstTrafficSplitForUpdatedStable(rollout).canary > 0,
+    desiredTraffic: buildFirstTrafficSplitForUpdatedStable,
+    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    waitingFor: (rollout, now) => {
+      if (isCanaryDownAndStableUp(rollout)) return null;
+      return describeWeightVerificationWait(rollout, now) ?? describeStableAnalysisWait(rollout, now);
+    },
+    deadlineMs: getTrafficReturnTimeoutMs,
+    onFailure: 'halt',
+  }),
+  defineStage('return-all', 'promote-failed', {
+    applies: (rollout) =>
+      needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !isRouteRestoredForHelm(rollout),
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
+    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    waitingFor: (rollout, now) =>
+      describeWeightVerificationWait(rollout, now) ??
+      (shouldReturnTrafficInSteps(rollout) ? describeAnalysisDuringDrainWait(rollout, now) : null),
+    deadlineMs: (plan) => getTrafficReturnTimeoutMs(plan) + plan.timings.drainMs,
+    onFailure: 'halt',
+  }),
+  ...helmHandoverStages,
+  defineStage('drain', 'promote-failed', {
+    applies: (rollout) =>
+      needsStableUpdate(rollout) && !(isHandedOverToHelm(rollout) && shouldReturnTrafficInSteps(rollout)),
+    waitingFor: (rollout, now) => describeDrainWait(rollout, now),
+    deadlineMs: () => Number.POSITIVE_INFINITY,
+    onFailure: 'go-on',
+  }),
+  ...cleanupStages,
+  verifyStableStage,
+];
+
+/**
+ * The stages that run after a promotion has failed. All traffic moves to the canary, which is known to be good, and
+ * then the rollout halts. With `promote-at: last-step`, the canary first gets the weight that its pods can serve, and
+ * the rest once it has scaled up.
+ */
+export const fallbackToCanaryStages: readonly StageDefinition[] = [
+  defineStage('keep-canary', 'promote-failed', {
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, computeCanaryWeightAfterFailedPromotion(rollout)),
+    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    waitingFor: describeWeightVerificationWait,
+    deadlineMs: ({ timings }) => timings.verifyMs,
+    onFailure: 'halt',
+  }),
+  defineStage('keep-capacity', 'canary-not-ready', {
+    intent: (rollout) => ({
+      kind: 'workload',
+      stage: { kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) },
+    }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
+    waitingFor: (rollout) =>
+      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
+    deadlineMs: ({ timings }) => timings.readyMs,
+    onFailure: 'halt',
+  }),
+];

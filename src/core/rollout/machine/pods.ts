@@ -1,0 +1,121 @@
+import { PODS_METRIC_NAME } from '../../../base/model/pod-health.ts';
+import type { OomKill, PodsState } from '../../../base/model/pods-state.ts';
+import type { Reason } from '../../../base/model/reason.ts';
+import type { Observation, Rollout } from '../../../base/model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
+import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { describeOomKill, findCanaryOnlyOomKill, recordOomKills } from '../../analysis/pods/oom-kills.ts';
+import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods/pods.ts';
+import { CANARY_FAILURE_CODES } from './held-canary.ts';
+
+/**
+ * How often pods are read during a step. Restart counts are cumulative, so no restart is missed between two polls. Most
+ * restarts also show at once as a pod that is not ready.
+ */
+const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
+
+const isPodAnalysisActive = ({ plan, phase, committedAt }: Rollout): boolean =>
+  plan.judgement.pods !== undefined && phase !== 'rolling-back' && committedAt === null;
+
+export const withPodPollDue = (rollout: Rollout): Rollout =>
+  rollout.pods === undefined ? rollout : { ...rollout, pods: { ...rollout.pods, isDue: true } };
+
+/**
+ * True while the canary is rolled back for a failure that an OOM kill could explain. Failed requests and a Deployment
+ * without ready pods can be seen before the pod's status is.
+ */
+const mayOomKillExplainRollback = ({ plan, phase, reason }: Rollout): boolean =>
+  plan.judgement.pods !== undefined &&
+  phase === 'rolling-back' &&
+  reason !== null &&
+  reason.cause !== 'oom-killed' &&
+  CANARY_FAILURE_CODES.includes(reason.code);
+
+const buildOomKillReason = (kill: OomKill, code: Reason['code']): Reason => ({
+  code,
+  metric: PODS_METRIC_NAME,
+  cause: 'oom-killed',
+  text: `${PODS_METRIC_NAME}: ${describeOomKill(kill)}`,
+});
+
+type PodsByVersion = NonNullable<Observation['health']>;
+
+const withOomKills = ({ startedAt, steps }: Rollout, pods: PodsState, health: PodsByVersion): PodsState =>
+  recordOomKills(pods, health, { startedAt, firstStepAt: steps[0]?.startedAt ?? null });
+
+/** Makes an OOM kill the reason of a rollback that has already begun, if the canary still had traffic at the kill. */
+const recordOomKillDuringRollback = (rollout: Rollout, health: PodsByVersion, at: Ms): Rollout => {
+  const { plan, reason, stage } = rollout;
+  const pods = { ...withOomKills(rollout, rollout.pods ?? INITIAL_PODS_STATE, health), at, isDue: false };
+  const kill = plan.judgement.pods === 'decide' ? findCanaryOnlyOomKill(pods) : null;
+  if (kill === null || reason === null || kill.at > stage.since) return { ...rollout, pods };
+  // The reason code stays, because it has already been logged and sent in notifications.
+  const oomReason = buildOomKillReason(kill, reason.code);
+  return { ...rollout, pods, reason: { ...oomReason, text: `${oomReason.text}. First symptom: ${reason.text}` } };
+};
+
+/** Stores a poll's result, and adds its pods' restarts and readiness failures to the counts. */
+export const recordObservedPods = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
+  const updatedRollout = { ...rollout, observation };
+  if (health !== undefined && mayOomKillExplainRollback(rollout))
+    return recordOomKillDuringRollback(updatedRollout, health, observation.at);
+  if (!isPodAnalysisActive(rollout)) return updatedRollout;
+  if (health === undefined) {
+    const hasReadyCountChanged = observation.canary?.ready !== rollout.observation?.canary?.ready;
+    return hasReadyCountChanged ? withPodPollDue(updatedRollout) : updatedRollout;
+  }
+  const share = rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  const pods = updatePodHealthEvidence(rollout.pods ?? INITIAL_PODS_STATE, health, share, observation.at);
+  return { ...updatedRollout, pods: withOomKills(rollout, pods, health) };
+};
+
+/**
+ * True if the pods must be read once more at the end of the last step. Without a scale-up after that step, nothing else
+ * reads them before the promotion begins.
+ */
+export const needsFinalPodPoll = (rollout: Rollout): boolean => {
+  const { pods, plan, step, stage } = rollout;
+  if (
+    pods === undefined ||
+    !hasStageFlag(stage, 'holdsStep') ||
+    stage.trouble !== null ||
+    !isPodAnalysisActive(rollout)
+  )
+    return false;
+  const isLastStepOver = step === plan.steps.length - 1 && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
+  return isLastStepOver && pods.at < stage.countedUntil && isStableUpdatedUnderTraffic(plan);
+};
+
+/** True if the next poll must also read the pods. */
+export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
+  const { pods, stage } = rollout;
+  if (pods === undefined) return false;
+  // A rollback reads the pods only after the traffic has returned, so that it is not delayed.
+  if (mayOomKillExplainRollback(rollout)) return stage.name === 'drain' && (pods.isDue || pods.at < stage.since);
+  if (getStageFlags(stage).metrics !== 'analysed' || !isPodAnalysisActive(rollout)) return false;
+  // Any poll after the last step may be the last one before automatic rollback ends.
+  if (hasStageFlag(stage, 'followsLastStep')) return true;
+  if (!hasStageFlag(stage, 'holdsStep')) return pods.isDue;
+  const hasUnreadyPod = pods.canary.pods.some(({ isReady }) => !isReady);
+  return (
+    pods.isDue ||
+    needsFinalPodPoll(rollout) ||
+    now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'someUnready' : 'allReady']
+  );
+};
+
+/** Returns a failure if a canary container was OOM-killed and stable's was not. This applies from the pod's start. */
+export const checkOomKill = (rollout: Rollout): Reason | null => {
+  const { pods, plan, phase } = rollout;
+  if (pods === undefined || !isPodAnalysisActive(rollout) || plan.judgement.pods !== 'decide') return null;
+  const kill = findCanaryOnlyOomKill(pods);
+  return kill === null ? null : buildOomKillReason(kill, phase === 'preparing' ? 'canary-not-ready' : 'metric-failed');
+};
+
+export const checkPodAnalysis = (rollout: Rollout): Reason | null => {
+  const { pods, plan } = rollout;
+  const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.judgement.pods === 'decide';
+  const why = canFailRollout ? findPodHealthRollbackReason(pods, plan.judgement) : null;
+  return why === null ? null : { code: 'metric-failed', metric: PODS_METRIC_NAME, text: `${PODS_METRIC_NAME}: ${why}` };
+};

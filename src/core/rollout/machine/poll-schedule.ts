@@ -1,0 +1,86 @@
+// Decides when the cluster is polled, and how much of it is read.
+
+import { isWaitingForGroup } from '../../../base/model/group.ts';
+import type { Effect, Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/stage-definition.ts';
+import { isPodPollDue, needsFinalPodPoll } from './pods.ts';
+import { findStageDefinition, getStageChangeTime } from './stage.ts';
+
+export const needsClusterPoll = (rollout: Rollout): boolean => {
+  const hasWrite = findStageDefinition(rollout)?.intent(rollout) !== null;
+  return !hasWrite || rollout.stage.write.kind === 'done' || hasStageFlag(rollout.stage, 'holdsStep');
+};
+
+/**
+ * Returns the time between two polls of the cluster. Polls are frequent at the start of a stage and then back off.
+ * During a step, they are as frequent as the API request budget allows.
+ */
+const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
+  const { stage } = rollout;
+  if (needsEndpointSlicePollForBackendError(rollout)) return 200;
+  if (hasSuspectedCounterReset(rollout)) return 1_000;
+  if (isWaitingForGroup(rollout)) return rollout.plan.timings.observeMs;
+  if (stage.name === 'settle' || isRouteChangeSettling(rollout, now))
+    return getPollIntervalWhileRouteSettlesMs(rollout);
+  if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))
+    return rollout.plan.timings.observeMs;
+  if (hasStageFlag(stage, 'isRecheck') && stage.verifiedAt !== null) return rollout.plan.timings.observeMs;
+  const age = now - stage.since;
+  if (age < 30_000 && hasStageFlag(stage, 'isTrafficReturn') && stage.verifiedAt !== null) return 500;
+  if (age < 1_000 && hasStageFlag(stage, 'pollsQuicklyAtStart')) return 100;
+  if (age < 5_000) return 200;
+  if (age < 30_000) return 500;
+  return age < 60_000 ? 2_000 : 5_000;
+};
+
+/**
+ * Returns the poll interval while the rollout waits for proxies to apply a route change, which takes minutes on some
+ * routers. No poll can shorten this wait. One poll comes early, because a controller that reverts the change usually
+ * does so soon. Another falls in the last second, so that the next stage starts from fresh data.
+ */
+const getPollIntervalWhileRouteSettlesMs = ({ stage, lookedAt, plan: { timings } }: Rollout): Ms => {
+  const from = getStageChangeTime(stage);
+  const leftMs = from + (stage.name === 'settle' ? timings.standMs : timings.settleMs) - lookedAt;
+  return lookedAt - from < 1_000 ? 1_000 : Math.max(1_000, Math.min(timings.observeMs, leftMs - 900));
+};
+
+/**
+ * True if the router reports a problem with a backend during a step, and the last poll did not read EndpointSlices.
+ * Only a full poll can show which Service is affected.
+ */
+const needsEndpointSlicePollForBackendError = ({ stage, observation }: Rollout): boolean =>
+  hasStageFlag(stage, 'holdsStep') &&
+  observation?.verification?.kind === 'pending' &&
+  observation.verification.taken === true &&
+  observation.canary?.endpoints === null;
+
+/** True if a counter decreased, and a poll must check whether its pod restarted. */
+const hasSuspectedCounterReset = ({ metrics }: Rollout): boolean => metrics.some(({ doubts }) => doubts.length > 0);
+
+export const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
+  const changedAt = getStageChangeTime(rollout.stage);
+  const isChangeExpected = !hasStageFlag(rollout.stage, 'holdsStep') || rollout.stage.write.kind === 'done';
+  const isFirstPollAfterChange =
+    findFreshObservation(rollout) === null && rollout.lookedAt <= changedAt && isChangeExpected;
+  const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
+  // The `settle` stage ends with the first poll after its wait, so that poll is sent at once.
+  const isFinalSettlePoll = rollout.stage.name === 'settle' && now >= settledAt && rollout.lookedAt <= settledAt;
+  if (isFirstPollAfterChange || isFinalSettlePoll || needsFinalPodPoll(rollout)) return now;
+  return rollout.lookedAt + getPollIntervalMs(rollout, now);
+};
+
+export const selectClusterPollDetailLevel = (
+  rollout: Rollout,
+  now: Ms,
+): Extract<Effect, { kind: 'observe' }>['depth'] => {
+  const { stage } = rollout;
+  const needsPods =
+    hasSuspectedCounterReset(rollout) ||
+    isPodPollDue(rollout, now) ||
+    hasStageFlag(stage, 'readsPods') ||
+    (hasStageFlag(stage, 'readsPodsIfSplitByPods') && rollout.plan.abilities.unit === 'pods');
+  if (needsPods) return 'pods';
+  return hasStageFlag(stage, 'holdsStep') && !needsEndpointSlicePollForBackendError(rollout) ? 'light' : 'full';
+};

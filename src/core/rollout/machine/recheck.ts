@@ -1,0 +1,97 @@
+// Starts and ends a recheck, in which the canary's weight is 0 to see whether a symptom follows the weight.
+
+import type { Reason } from '../../../base/model/reason.ts';
+import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
+import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { resetMetricForNewStep, withoutEvidence } from '../../analysis/metric-state.ts';
+import { canRecheck } from '../../analysis/recheck/doubt.ts';
+import { findFinishedRecheck } from './phases/recheck.ts';
+import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
+import { enterStageByName } from './stage.ts';
+import { dropCancellableEffects, isStableUnableToTakeTraffic, rollBackOrHalt } from './transitions.ts';
+
+/** Returns the doubt that must be rechecked before this failure causes a rollback, or null if it rolls back at once. */
+export const findDoubtToRecheck = (rollout: Rollout, reason: Reason): Doubt | null => {
+  if (reason.code !== 'metric-failed' || !canRecheck(rollout)) return null;
+  if (isStableUnableToTakeTraffic(rollout, rollout.observation)) return null;
+  const spec = rollout.plan.metrics.find(({ name }) => name === reason.metric);
+  // A provider that reports in time buckets would show the result of a recheck only minutes later.
+  if (spec === undefined || spec.store !== undefined) return null;
+  return rollout.metrics.find(({ name }) => name === spec.name)?.verdict.doubt ?? null;
+};
+
+export const startRecheck = (rollout: Rollout, doubt: Doubt, reason: Reason, now: Ms): Rollout => {
+  const recheck: Recheck = { doubt, reason, since: now, outcome: null, restoredAt: null, baseline: null };
+  const rechecks = [...(rollout.rechecks ?? []), recheck];
+  // While the canary scales up for the promotion, it still has the last step's weight. That step is then repeated.
+  const phase = rollout.traffic.wanted.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
+  return enterStageByName(dropCancellableEffects({ ...rollout, phase, rechecks }), 'recheck', now);
+};
+
+/**
+ * Returns the finding of a recheck that cannot take the canary's traffic away, or null. The rollback then starts at
+ * once, because its write does not wait for the state to be saved, and has a last resort.
+ */
+export const findBlockedRecheckReason = ({ stage, rechecks }: Rollout): Reason | null => {
+  const isBlocked = hasStageFlag(stage, 'isRecheck') && stage.write.kind === 'none' && stage.trouble !== null;
+  return isBlocked ? (rechecks?.at(-1)?.reason ?? null) : null;
+};
+
+/**
+ * True if the recheck shows that the new version is the cause. If both versions were degraded, an incident may have
+ * ended by chance. The service must then get worse with the weight, and recover without it, a second time.
+ */
+const isNewVersionAtFault = ({ plan }: Rollout, recheck: Recheck, previous: Recheck | undefined): boolean => {
+  if (recheck.outcome === 'stopped') return true;
+  if (recheck.outcome !== 'recovered' || previous?.outcome !== 'recovered') return false;
+  return recheck.since - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterMs;
+};
+
+/** Returns the rollout at the start of the last step that had its weight, even if the next was about to begin. */
+const restartLatestStep = (rollout: Rollout): Rollout => {
+  const step = rollout.steps.length - 1;
+  const steps = rollout.steps.map((record, index) =>
+    index === step ? { ...record, heldMs: 0, endedAt: null, verdict: 'running' as const } : record,
+  );
+  return { ...rollout, step, steps };
+};
+
+const describeConfirmedFinding = ({ outcome, reason }: Recheck): string =>
+  outcome === 'recovered'
+    ? `${reason.text}. The service recovered both times that the weight was set to 0, so the new version probably overloads a shared dependency`
+    : `${reason.text}. A recheck at weight 0 found no other cause`;
+
+const describeDismissedFinding = ({ outcome, reason }: Recheck): string =>
+  outcome === 'continued'
+    ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${reason.text}`
+    : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${reason.text}`;
+
+/** Restores the weight and starts the step again if the recheck dismissed its finding. Otherwise rolls back. */
+export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
+  const recheck = findFinishedRecheck(rollout, now);
+  if (recheck === null) return rollout;
+  const earlierRechecks = rollout.rechecks?.slice(0, -1) ?? [];
+  const finished = { ...rollout, rechecks: [...earlierRechecks, recheck] };
+  if (recheck.outcome === 'no-data') {
+    const text = `${recheck.reason.text}. A recheck at weight 0 got no data, so another cause is possible`;
+    return rollBackOrHalt(finished, { ...recheck.reason, text }, now);
+  }
+  if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1)))
+    return rollBackOrHalt(finished, { ...recheck.reason, text: describeConfirmedFinding(recheck) }, now);
+
+  // At full load, the problem counted against the canary alone. Only new evidence can show that it has returned.
+  const isEvidenceStale = recheck.outcome === 'recovered' && rollout.phase === 'promoting';
+  const metrics = isEvidenceStale
+    ? rollout.metrics.map((metric) => ({ ...withoutEvidence(metric), warmUp: metric.warmUp, traffic: metric.traffic }))
+    : rollout.metrics;
+  const restarted: Rollout = {
+    ...finished,
+    warnings: [...rollout.warnings, describeDismissedFinding(recheck)],
+    metrics: metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })),
+  };
+  if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
+  return enterStageByName(restartLatestStep(restarted), isTrafficSplitByRouter(rollout) ? 'scale' : 'shift', now);
+};

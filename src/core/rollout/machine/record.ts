@@ -1,0 +1,275 @@
+// Records events in the rollout's state, without making any decisions.
+
+import type { SmokeOutcome } from '../../../base/model/checks.ts';
+import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import { type Effect, type Observation, RETRY_NEVER, type Rollout, type Stage } from '../../../base/model/rollout.ts';
+import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
+import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { addWeightChange } from '../../../base/model/timeline.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { recordApplicationProgress } from './application.ts';
+import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
+import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
+import { recordLogsReading } from './logs.ts';
+import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
+import { getCanaryReplicasForAllTraffic } from './phases/in-place.ts';
+import { recordLoadRounds } from './phases/load.ts';
+import { getCurrentStepReplicas } from './phases/progressing.ts';
+import { describeLingeringPodsWarning, needsRollbackByServiceSelector } from './phases/rolling-back.ts';
+import {
+  describeWeightVerificationWait,
+  findFreshObservation,
+  isTrafficSplitByRouter,
+} from './phases/stage-definition.ts';
+import { recordCheckOutcome } from './phases/workflows.ts';
+import { recordObservedPods, withPodPollDue } from './pods.ts';
+import { recordScrapeTimes } from './scrapes.ts';
+import { recordAutoscalerResize, withMinReplicasForLoad } from './sizing.ts';
+import { findStageDefinition, markWriteSuperseded } from './stage.ts';
+import { addGapToEndedStep } from './steps.ts';
+import { recordAnalysedDigests } from './tag-drift.ts';
+
+/** The delays between attempts of a rejected or failed write. */
+const WRITE_RETRY_DELAYS_MS: readonly Ms[] = [200, 500, 1_000, 2_000, 5_000];
+
+/** The delay before a failed save of the state is retried. */
+export const SAVE_RETRY_MS: Ms = 1_000;
+
+/** The delay before smoke tests that could not be sent are retried. */
+const SMOKE_RETRY_MS: Ms = 1_000;
+
+type EffectResultEvent = Extract<RolloutEvent, { effect: number }>;
+
+/** Records an event in the rollout's state. The result of an effect that is not open any more is ignored. */
+export const recordRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollout => {
+  if (event.kind === 'cancel-requested') return event.wayBackSent ? recordRollbackSent(rollout, event.now) : rollout;
+  if (event.kind === 'pods-lost') return forceImmediatePoll(withPodPollDue(rollout));
+  if (!('effect' in event)) return rollout;
+  const effect = rollout.open.find(({ id }) => id === event.effect);
+  if (effect === undefined) return rollout;
+  const withoutEffect = { ...rollout, open: rollout.open.filter(({ id }) => id !== effect.id) };
+  return recordTrafficVerified(recordEffectResult(withoutEffect, effect, event), event.now);
+};
+
+const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResultEvent): Rollout => {
+  switch (event.kind) {
+    case 'observed':
+      return recordClusterPoll(rollout, event.observation, event.now);
+    case 'observe-failed':
+      return {
+        ...rollout,
+        lookedAt: event.now,
+        stage: { ...rollout.stage, trouble: event.reason, troubleCode: event.code },
+      };
+    case 'written':
+      if (effect.kind === 'resize') return recordAutoscalerResize(rollout, effect.replicas, event.outcome, event.now);
+      return effect.kind === 'write' ? recordWriteOutcome(rollout, effect, event.outcome, event.now) : rollout;
+    case 'acknowledged':
+      if (effect.kind !== 'acknowledge' || !event.done) return rollout;
+      return markCommandAcknowledged(rollout, effect.command.raw);
+    case 'saved':
+      return { ...rollout, savedRevision: Math.max(rollout.savedRevision, event.revision), savedAt: event.now };
+    case 'save-failed':
+      return {
+        ...rollout,
+        savedAt: event.now,
+        stage: {
+          ...rollout.stage,
+          trouble: `could not save the rollout state: ${event.reason}`,
+          troubleCode: event.code ?? null,
+          // A failed save must not delay the rollback's write.
+          retryAt: hasStageFlag(rollout.stage, 'rollsBackTraffic') ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
+        },
+      };
+    case 'sampled':
+      if (listMetricsForBypassTrafficQuery(rollout).length > 0)
+        return recordBypassTraffic(rollout, event.samples, event.now);
+      if (effect.kind !== 'query') return rollout;
+      if (effect.points === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
+      if (shouldReadDrainCounters(rollout))
+        return recordDrainCounters(rollout, effect.metrics, event.samples, event.now);
+      return addGapToEndedStep(
+        recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since),
+        rollout.metrics,
+      );
+    case 'logs-read':
+      return recordLogsReading(rollout, event.reading, event.now);
+    case 'smoked':
+      return recordSmokeTestOutcome(rollout, event.outcome, event.now);
+    case 'loaded':
+      return recordLoadRounds(rollout, event.rounds);
+    case 'workflow-seen':
+      return effect.kind === 'workflow' ? recordCheckOutcome(rollout, effect, event.outcome, event.now) : rollout;
+    case 'woke':
+      return rollout;
+  }
+};
+
+const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout => {
+  const { stage } = rollout;
+  if (outcome.kind !== 'unasked')
+    return { ...rollout, smoked: { at: now, why: outcome.kind === 'failed' ? outcome.why : null } };
+  const { why, code } = outcome;
+  return { ...rollout, stage: { ...stage, trouble: why, troubleCode: code, retryAt: now + SMOKE_RETRY_MS } };
+};
+
+/**
+ * Makes the next poll happen at once if the canary has users. A poll in flight is dropped, because it may have started
+ * before the canary's pods changed.
+ */
+const forceImmediatePoll = (rollout: Rollout): Rollout => {
+  if (!doesCanaryServeUsers(rollout, rollout.traffic.wanted)) return rollout;
+  return { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
+};
+
+const recordClusterPoll = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
+  let current: Rollout = {
+    ...recordObservedPods(recordAnalysedDigests(rollout, observation), observation),
+    stage: { ...rollout.stage, isSeen: true },
+    lookedAt: now,
+    metrics: recordPodRestarts(rollout.metrics, observation),
+  };
+  current = withMinReplicasForLoad(current, now);
+  current = clearPollError(current);
+  current = repeatWriteIfUndone(current, now);
+  return withLingeringPodsWarning(current);
+};
+
+const withLingeringPodsWarning = (rollout: Rollout): Rollout => {
+  const text = describeLingeringPodsWarning(rollout);
+  if (text === null || rollout.warnings.includes(text)) return rollout;
+  return { ...rollout, warnings: [...rollout.warnings, text] };
+};
+
+const markCommandAcknowledged = (rollout: Rollout, raw: string): Rollout => ({
+  ...rollout,
+  asked: rollout.asked.map((command) => (command.raw === raw ? { ...command, acknowledged: true } : command)),
+});
+
+type WriteEffect = Extract<Effect, { kind: 'write' }>;
+
+const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: WriteOutcome, now: Ms): Rollout => {
+  // This write was still in flight when its stage ended. If a rollback has started since, the rollback patch is sent
+  // again whatever the write's result, because the write may have overwritten it.
+  if (effect.superseded) return repeatRollbackWrite(rollout, now);
+  if (outcome.kind === 'done' && outcome.advanced !== undefined)
+    return recordApplicationProgress(rollout, outcome.advanced, outcome.notes, now);
+  const { stage } = rollout;
+  if (outcome.kind === 'done') {
+    const write = { kind: 'done', at: now } as const;
+    const updatedStage: Stage = { ...stage, write, isSeen: false, trouble: null, troubleCode: null };
+    // A poll that is in flight started before this write, so it is dropped.
+    const open = rollout.open.filter(({ kind }) => kind !== 'observe');
+    const updatedRollout = { ...rollout, stage: updatedStage, open, warnings: [...rollout.warnings, ...outcome.notes] };
+    if (effect.lane === 'forward') return updatedRollout;
+    return { ...updatedRollout, traffic: { ...updatedRollout.traffic, wayBackDoneAt: now } };
+  }
+  const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
+  // If the last check before the promotion finds that stable cannot be updated, stable has not been changed yet, and
+  // the rollout can still roll back.
+  const wasCommitAborted = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';
+  return {
+    ...rollout,
+    committedAt: wasCommitAborted ? null : rollout.committedAt,
+    stage: {
+      ...stage,
+      trouble: outcome.reason,
+      troubleCode: outcome.code,
+      attempts: stage.attempts + 1,
+      retryAt: isPermanentRejection(rollout, outcome) ? RETRY_NEVER : now + getWriteRetryDelayMs(stage),
+    },
+    traffic: { ...rollout.traffic, wayBackRefusals: rollout.traffic.wayBackRefusals + refusals },
+  };
+};
+
+/**
+ * True if a rejected write must not be retried. A rollback gives up at once only if the lock is lost, because any other
+ * rejection may be temporary.
+ */
+const isPermanentRejection = ({ phase }: Rollout, outcome: Exclude<WriteOutcome, { kind: 'done' }>): boolean =>
+  outcome.kind === 'refused' && outcome.final && (phase !== 'rolling-back' || outcome.code === 'lock-lost');
+
+const getWriteRetryDelayMs = ({ attempts }: Stage): Ms =>
+  WRITE_RETRY_DELAYS_MS[Math.min(attempts, WRITE_RETRY_DELAYS_MS.length - 1)] ?? 0;
+
+/**
+ * Schedules the rollback patch again. A rollback patch that is already in flight is not enough, because it may have
+ * been applied before the write that it must undo.
+ */
+const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout => {
+  if (!hasStageFlag(rollout.stage, 'rollsBackTraffic')) return rollout;
+  return {
+    ...rollout,
+    stage: { ...rollout.stage, write: { kind: 'none' }, verifiedAt: null, retryAt: now },
+    open: rollout.open.map(markWriteSuperseded),
+  };
+};
+
+/** Clears a read error after a successful poll. The error of a write that is still pending stays. */
+const clearPollError = (rollout: Rollout): Rollout => {
+  const { stage } = rollout;
+  const isWritePending = stage.write.kind === 'none' && findStageDefinition(rollout)?.intent(rollout) !== null;
+  return isWritePending ? rollout : { ...rollout, stage: { ...stage, trouble: null, troubleCode: null } };
+};
+
+/**
+ * Repeats the stage's write if a later poll shows that it is not in effect. A late write or another client may have
+ * undone the traffic shift or the restored route. The canary may also need more pods because stable was scaled up.
+ *
+ * A rollback that points the canary Service at stable is not repeated, because it never changes the weights.
+ */
+const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
+  const { stage } = rollout;
+  const observation = findFreshObservation(rollout);
+  if (stage.write.kind === 'none' || observation === null || needsRollbackByServiceSelector(rollout)) return rollout;
+  const isHealthy = hasStageFlag(stage, 'rollsBackTraffic') || (observation.canary?.ready ?? 0) > 0;
+  const isUndone = hasStageFlag(stage, 'repeatsUndoneShift') && !observation.asWanted && isHealthy;
+  const isRouteUnrestored = stage.name === 'restore-route' && !observation.restored;
+  const isCanaryUndersized = (observation.canary?.replicas ?? 0) < getStageCanaryReplicas(rollout);
+  if (!isUndone && !isRouteUnrestored && !isCanaryUndersized) return rollout;
+  const retryStage: Stage = {
+    ...stage,
+    write: { kind: 'none' },
+    verifiedAt: null,
+    attempts: stage.attempts + 1,
+    retryAt: now + getWriteRetryDelayMs(stage),
+  };
+  return { ...rollout, stage: retryStage };
+};
+
+const getStageCanaryReplicas = (rollout: Rollout): number => {
+  const { scalesCanaryFor } = getStageFlags(rollout.stage);
+  if (scalesCanaryFor === 'all-traffic') return getCanaryReplicasForAllTraffic(rollout);
+  return scalesCanaryFor === 'step' ? getCurrentStepReplicas(rollout) : 0;
+};
+
+const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
+  ...rollout,
+  traffic: { ...rollout.traffic, wayBackSentAt: rollout.traffic.wayBackSentAt ?? now },
+});
+
+/** Marks the desired traffic split as verified, the first time that it is confirmed. */
+const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
+  const definition = findStageDefinition(rollout);
+  const shiftsTraffic = definition !== null && definition.desiredTraffic(rollout) !== null;
+  if (!shiftsTraffic || rollout.stage.verifiedAt !== null || describeWeightVerificationWait(rollout, now) !== null)
+    return rollout;
+  const verification = rollout.observation?.verification;
+  const rung = verification?.kind === 'reached' ? verification.rung : rollout.traffic.rung;
+  // With `route: replicas`, traffic is back on stable when the canary's pods are gone, not when the write was accepted.
+  const isRollbackDone = hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isTrafficSplitByRouter(rollout);
+  const wayBackDoneAt = isRollbackDone ? now : rollout.traffic.wayBackDoneAt;
+  return {
+    ...rollout,
+    stage: { ...rollout.stage, verifiedAt: now },
+    traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung, wayBackDoneAt },
+    weightChanges: addWeightChange(rollout.weightChanges, rollout.traffic.wanted.canary, now),
+    ...markRechecksRestored(rollout, now),
+    ...(rollout.traffic.wanted.canary === ALL_TRAFFIC && { hadAllTraffic: true }),
+  };
+};
+
+const markRechecksRestored = ({ rechecks, traffic }: Rollout, now: Ms): Pick<Rollout, 'rechecks'> => {
+  if (rechecks === undefined || traffic.wanted.canary === 0) return {};
+  return { rechecks: rechecks.map((recheck) => ({ ...recheck, restoredAt: recheck.restoredAt ?? now })) };
+};

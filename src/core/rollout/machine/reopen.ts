@@ -1,0 +1,132 @@
+import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import type { Reason } from '../../../base/model/reason.ts';
+import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../../base/model/rollout.ts';
+import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { withoutRecentScrapes } from '../../analysis/comparison/comparing.ts';
+import { withUncountedGap } from '../../analysis/counting/gap.ts';
+import { canUndoPromotion } from './commands.ts';
+import { disableKeepingFailedCanary } from './held-canary.ts';
+import { isStableDeployedByUser } from './phases/in-place.ts';
+import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
+import { extendCheckDeadlines } from './phases/workflows.ts';
+import { createStageState, enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
+import { restoreAnalysedDigests } from './tag-drift.ts';
+
+/**
+ * Prepares a saved rollout to run again. No effects are open, and the stage restarts with a new poll of the cluster.
+ * The evidence and the step's clock are kept. A rollout that cannot be reopened is returned unchanged.
+ *
+ * `stopReason` is set if the rollout must not continue. The rollout is then rolled back, unless its promotion has
+ * begun. In that case the promotion is finished, or undone if it had halted.
+ */
+export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
+  const phase = findPhaseToResume(saved);
+  if (phase === null) return saved;
+  const rollout: Rollout = {
+    ...withHaltReason(saved),
+    ...restoreAnalysedDigests(saved),
+    ...(phase === 'rolling-back' && disableKeepingFailedCanary(saved)),
+    phase,
+    reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,
+    reopensAs: null,
+    finishedAt: null,
+    leftMs: saved.leftMs + (saved.phase === 'left' ? Math.max(0, now - (saved.finishedAt ?? now)) : 0),
+    unwatched: [...saved.unwatched, ...findUnanalysedPeriod(saved, now)],
+    stage: createStageState(saved.stage.name, now),
+    metrics: saved.metrics.map((metric) => ({
+      ...withUncountedGap(saved, withoutRecentScrapes(metric)),
+      cursors: {},
+      nextAt: now,
+    })),
+    // The state is saved before a weight is written, so it may not record yet that the canary has had traffic. If the
+    // saved desired split gives the canary users, it is assumed to have had them.
+    traffic: {
+      ...saved.traffic,
+      firstAt: saved.traffic.firstAt ?? (doesCanaryServeUsers(saved, saved.traffic.wanted) ? now : null),
+    },
+    observation: null,
+    lookedAt: 0,
+    waits: [],
+    open: [],
+    ...extendCheckDeadlines(saved, Math.max(0, now - saved.savedAt), now),
+    savedRevision: saved.revision - 1,
+    savedAt: now,
+  };
+  const isForward =
+    phase !== 'rolling-back' && saved.committedAt === null && !hasStageFlag(saved.stage, 'isPointOfNoReturn');
+  if (!isForward) return resumePromotionOrRollback(rollout, stopReason, now);
+  if (stopReason !== null) return enterPhase({ ...rollout, reason: stopReason, paused: null }, 'rolling-back', now);
+  return resumeRolloutBeforePromotion(rollout, now);
+};
+
+const withHaltReason = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
+  saved.phase === 'halted' && saved.committedAt !== null && saved.reason !== null
+    ? { ...saved, haltedBy: saved.reason }
+    : saved;
+
+/**
+ * True if the rollout is still rolling back, being undone or falling back to the canary, so that its saved reason still
+ * applies. A rollout that moves forward again starts without a reason.
+ */
+const shouldKeepSavedReason = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
+  phase === 'rolling-back' || undoes || hasStageFlag(stage, 'isFallbackToCanary');
+
+const findPhaseToResume = ({ phase, reopensAs }: Rollout): OpenPhase | null =>
+  isTerminalPhase(phase) ? reopensAs : phase;
+
+/** Returns the period since the last save, in which no job analysed the metrics, so that the report can show it. */
+const findUnanalysedPeriod = ({ savedAt, finishedAt, steps, held }: Rollout, now: Ms): readonly UnanalysedPeriod[] => {
+  if (held != null) return [];
+  const from = Math.max(savedAt, finishedAt ?? 0);
+  return steps.length > 0 && now - from > MAX_IGNORED_GAP_MS ? [{ from, to: now }] : [];
+};
+
+/** The state is saved every ten seconds, so a gap of up to two save intervals is not reported as unanalysed. */
+const MAX_IGNORED_GAP_MS: Ms = 20_000;
+
+/**
+ * Resumes a rollout from an earlier stage, because pods and weights may have changed while no job was running. The
+ * canary's pods are verified first, then its weight, and then the step's clock continues.
+ */
+const resumeRolloutBeforePromotion = (rollout: Rollout, now: Ms): Rollout => {
+  const resumeStage = rollout.phase === 'preparing' ? undefined : getStageFlags(rollout.stage).resumesAt;
+  if (resumeStage === undefined) return rollout;
+  const name = resumeStage === 'scale' && !isTrafficSplitByRouter(rollout) ? 'shift' : resumeStage;
+  return { ...rollout, stage: createStageState(name, now) };
+};
+
+/**
+ * True if updating stable was left to the user's deploy step. How the rollout can end then depends on the version that
+ * stable runs.
+ */
+const isAwaitingUserDeploy = (rollout: Rollout): boolean =>
+  isStableDeployedByUser(rollout) &&
+  (hasStageFlag(rollout.stage, 'isPointOfNoReturn') || hasStageFlag(rollout.stage, 'awaitsUserDeploy'));
+
+const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
+  if (rollout.phase === 'rolling-back') return rollout;
+  // The takeover has annotated the objects again.
+  if (rollout.stage.name === 'verify-stable') return enterStageByName(rollout, 'unclaim', now);
+  // The stage that moves all traffic to the only version with ready pods runs again, because its saved weight may not
+  // have been written yet.
+  if (hasStageFlag(rollout.stage, 'isFailover')) {
+    const willReadStable = isStableDeployedByUser(rollout) || rollout.haltedBy !== undefined;
+    return { ...rollout, reason: rollout.reason ?? (willReadStable ? stopReason : null) };
+  }
+  if (rollout.undoes && canUndoPromotion(rollout)) return enterStageByName(rollout, 'revert-stable', now);
+  const mayUndo = rollout.haltedBy !== undefined && stopReason !== null && canUndoPromotion(rollout);
+  if (mayUndo || (rollout.committedAt !== null && isAwaitingUserDeploy(rollout)))
+    return enterStageByName({ ...rollout, reason: stopReason }, 'read-stable', now);
+  // Stable's readiness is checked again before it gets more traffic.
+  if (rollout.committedAt !== null && hasStageFlag(rollout.stage, 'isTrafficReturn'))
+    return enterStageByName(rollout, 'stable-ready', now);
+  // The return of traffic to the updated stable is tried again unless a metric failed. Other causes, such as a
+  // cancellation, a timeout or a rejected write, say nothing about the new version.
+  if (hasStageFlag(rollout.stage, 'isFallbackToCanary') && rollout.reason !== null && rollout.reason.metric === null)
+    return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
+  // A run that died during the `commit` stage may already have begun the promotion, which rules out an automatic
+  // rollback.
+  if (hasStageFlag(rollout.stage, 'isPointOfNoReturn')) return { ...rollout, committedAt: rollout.committedAt ?? now };
+  return rollout;
+};

@@ -1,0 +1,160 @@
+import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import type {
+  Effect,
+  Phase,
+  Rollout,
+  Stage,
+  StageName,
+  StepRecord,
+  TerminalPhase,
+} from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import {
+  createMetricState,
+  createSequentialTestState,
+  listAnalysedLatencyBounds,
+  NO_COMPARISON_STATE,
+  resetMetricForNewStep,
+} from '../../analysis/metric-state.ts';
+import { shouldReadDrainCounters } from './drain-counters.ts';
+import { preparingStages } from './phases/preparing.ts';
+import { getCurrentPlannedStep, progressingStages } from './phases/progressing.ts';
+import { fallbackToCanaryStages, promotingStages } from './phases/promoting.ts';
+import { rollbackStages } from './phases/rolling-back.ts';
+import type { StageDefinition } from './phases/stage-definition.ts';
+
+const NO_STAGES: readonly StageDefinition[] = [];
+
+/** The stages of each phase, in order. */
+const STAGES_BY_PHASE: Readonly<Record<Phase, readonly StageDefinition[]>> = {
+  preparing: preparingStages,
+  progressing: progressingStages,
+  promoting: [...promotingStages, ...fallbackToCanaryStages],
+  'rolling-back': rollbackStages,
+  promoted: NO_STAGES,
+  'rolled-back': NO_STAGES,
+  halted: NO_STAGES,
+  left: NO_STAGES,
+};
+
+export const isTerminalPhase = (phase: Phase): phase is TerminalPhase => STAGES_BY_PHASE[phase] === NO_STAGES;
+
+export const findStageDefinition = (rollout: Rollout): StageDefinition | null =>
+  STAGES_BY_PHASE[rollout.phase].find(({ name }) => name === rollout.stage.name) ?? null;
+
+export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null = null): Stage => ({
+  name,
+  since: now,
+  write: { kind: 'none' },
+  isSeen: false,
+  attempts: 0,
+  trouble: null,
+  troubleCode: null,
+  retryAt: now,
+  verifiedAt,
+  heldMs: 0,
+  countedUntil: now,
+});
+
+/** Returns when the stage's write succeeded, or when the stage began if it has not written anything. */
+export const getStageChangeTime = ({ write, since }: Stage): Ms => (write.kind === 'done' ? write.at : since);
+
+/**
+ * Marks a write that is in flight as superseded when its stage ends, because a write that was sent cannot be cancelled.
+ * The next stage's write waits for it, and the two responses are not confused.
+ */
+export const markWriteSuperseded = (effect: Effect): Effect =>
+  effect.kind === 'write' && !effect.superseded ? { ...effect, superseded: true } : effect;
+
+/**
+ * Starts a stage and makes its traffic split the desired one. The state's `revision` increases, which causes the state
+ * to be saved before the stage writes to the cluster.
+ */
+export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
+  const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.wanted;
+  const keepsVerified = hasStageFlag(definition, 'keepsVerifiedWeight');
+  const isStepStage = hasStageFlag(definition, 'setsStepWeight') || hasStageFlag(definition, 'holdsStep');
+  const runningRecord = isStepStage ? findRunningStepRecord(rollout) : null;
+  const stage = createStageState(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
+  const resetsMetrics = hasStageFlag(definition, 'resetsStepCounts') && runningRecord === null;
+  const updatedRollout: Rollout = {
+    ...rollout,
+    // A resumed step continues where its clock stopped, and keeps its counts.
+    stage: hasStageFlag(definition, 'holdsStep') ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
+    traffic: { ...rollout.traffic, wanted: desiredTraffic },
+    metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : rollout.metrics,
+    revision: rollout.revision + 1,
+    // A poll that started before this stage is dropped, because its result would be stale and it would delay the next
+    // poll.
+    open: rollout.open.filter(({ kind }) => kind !== 'observe').map(markWriteSuperseded),
+  };
+  if (shouldReadDrainCounters(updatedRollout))
+    return { ...updatedRollout, metrics: updatedRollout.metrics.map((metric) => ({ ...metric, nextAt: now })) };
+  if (!hasStageFlag(definition, 'setsStepWeight') || runningRecord !== null) return updatedRollout;
+  return { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] };
+};
+
+const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
+  const { plan, metrics, traffic } = rollout;
+  // All metrics start afresh after a mirroring step. Failures of mirrored requests harm no user, and are no evidence
+  // against the canary, because a request may fail just for being a duplicate.
+  if (traffic.wanted.mirror > 0)
+    return plan.metrics.map((spec) => ({
+      ...createMetricState(spec.name, listAnalysedLatencyBounds(spec, plan.judgement)),
+      nextAt: now,
+    }));
+  const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
+  if (!isCountingMatchedUserTraffic(rollout)) return resetMetrics;
+  // Failed requests of the `match` step stay in the count of harm to users. They are dropped from the evidence on which
+  // the canary is compared with stable.
+  return resetMetrics.map((metric) => ({
+    ...metric,
+    ...NO_COMPARISON_STATE,
+    failedInAll: 0,
+    failuresByPod: {},
+    streams: metric.streams.map(({ bound }) => createSequentialTestState(bound)),
+  }));
+};
+
+/** Returns the current step's record if the step has started and not ended, and otherwise null. */
+const findRunningStepRecord = ({ steps, step }: Rollout): StepRecord | null => {
+  const record = steps[step];
+  return record?.endedAt === null ? record : null;
+};
+
+const createStepRecord = (rollout: Rollout, now: Ms): StepRecord => ({
+  weight: getCurrentPlannedStep(rollout).weight,
+  intervalMs: getCurrentPlannedStep(rollout).intervalMs,
+  startedAt: now,
+  verifiedAt: null,
+  endedAt: null,
+  heldMs: 0,
+  verification: null,
+  observedShare: null,
+  verdict: 'running',
+  metrics: [],
+});
+
+const isNextInSequence = (definition: StageDefinition, rollout: Rollout): boolean =>
+  !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout);
+
+/** Enters a phase at its first stage that applies. */
+export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => {
+  const inPhase = { ...rollout, phase };
+  const firstStage = STAGES_BY_PHASE[phase].find((definition) => isNextInSequence(definition, inPhase));
+  return firstStage === undefined ? inPhase : enterStage(inPhase, firstStage, now);
+};
+
+/** Returns the next stage of the current phase that applies, or null if there is none. */
+export const findNextStageDefinition = (rollout: Rollout): StageDefinition | null => {
+  const definitions = STAGES_BY_PHASE[rollout.phase];
+  const index = definitions.findIndex(({ name }) => name === rollout.stage.name);
+  return definitions.slice(index + 1).find((definition) => isNextInSequence(definition, rollout)) ?? null;
+};
+
+export const enterStageByName = (rollout: Rollout, name: StageName, now: Ms): Rollout => {
+  const definition = STAGES_BY_PHASE[rollout.phase].find((candidate) => candidate.name === name);
+  if (definition === undefined) throw new Error(`${rollout.phase} has no stage ${name}`);
+  return enterStage(rollout, definition, now);
+};

@@ -1,0 +1,132 @@
+import type { CountsByVersion } from '../../../base/model/metric.ts';
+import type { MetricState, RequestCounts, Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { VerificationLevel } from '../../../base/model/traffic.ts';
+import { formatTime } from '../../../base/util/format.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { addRequestCounts, computeFailureRatio, sanitiseCounts } from '../../analysis/comparison/evidence.ts';
+import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency } from '../../analysis/comparison/slowdown.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { getOtherVersion } from '../../analysis/versions.ts';
+import { listLogsStepMetrics } from './logs.ts';
+import { computeObservedShare, estimateTrafficShare } from './observed-share.ts';
+
+/** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */
+export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
+  const record = rollout.steps.at(-1);
+  if (record === undefined || record.endedAt !== null || getVersionUnderTest(rollout) === 'stable') return rollout;
+  // During a recheck, the record keeps the numbers from when the canary had its weight.
+  if (hasStageFlag(rollout.stage, 'isRecheck')) {
+    const endedAt = verdict === 'running' ? null : now;
+    return { ...rollout, steps: [...rollout.steps.slice(0, -1), { ...record, verdict, endedAt }] };
+  }
+  // The canary's traffic share is not recorded while requests are mirrored, because those copies are not a share of the
+  // users' traffic.
+  const isMirrored = rollout.traffic.wanted.mirror > 0;
+  const isSeenInMetrics = !isMirrored && record.verifiedAt !== null && estimateTrafficShare(rollout) !== null;
+  // After a resume or a recheck, a step keeps its earlier share until it has measured a new one.
+  const earlierShare = rollout.stage.verifiedAt === record.verifiedAt ? null : record.observedShare;
+  const updatedRecord: StepRecord = {
+    ...record,
+    verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
+    heldMs: hasStageFlag(rollout.stage, 'holdsStep') ? rollout.stage.heldMs : record.heldMs,
+    verification: isSeenInMetrics ? 'V3' : getStepVerificationLevel(rollout, record),
+    observedShare: isMirrored ? null : (computeObservedShare(rollout) ?? earlierShare),
+    verdict,
+    endedAt: verdict === 'running' ? null : now,
+    metrics: [...rollout.metrics.map((metric) => toStepMetric(rollout, metric)), ...listLogsStepMetrics(rollout)],
+  };
+  return { ...rollout, steps: [...rollout.steps.slice(0, -1), updatedRecord] };
+};
+
+/**
+ * True for a step that ended without a verdict from any metric, as with too little traffic or `on-no-data: ignore`. Its
+ * saved verdict is `passed`, because the rollout continued, but no report may show it as passed. A step with `load`
+ * counts as analysed.
+ */
+export const hasStepPassedWithoutData = ({ load }: Rollout, { verdict, metrics }: StepRecord): boolean =>
+  verdict === 'passed' && load?.answeredAt == null && metrics.length > 0 && !metrics.some(hasConclusiveVerdict);
+
+const hasConclusiveVerdict = ({ verdict, requests }: StepMetric): boolean =>
+  verdict !== 'pending' && verdict !== 'ignored' && requests?.canary !== 0;
+
+const getStepVerificationLevel = (rollout: Rollout, record: StepRecord): VerificationLevel | null =>
+  rollout.stage.verifiedAt === null ? record.verification : rollout.traffic.rung;
+
+export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric => {
+  const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
+  const common = {
+    name: metric.name,
+    verdict: metric.verdict.kind,
+    odds: metric.verdict.odds,
+    explanation: metric.verdict.explanation,
+  };
+  if (spec === undefined || spec.kind === 'measured') {
+    return {
+      ...common,
+      canary: metric.value.canary,
+      stable: metric.value.stable,
+      unit: spec?.unit ?? null,
+      requests: null,
+      failures: null,
+    };
+  }
+  if (spec.kind === 'latency' && hasOnlyMeanLatency(spec, metric)) {
+    const means = compareMeanLatency(metric.latency?.recent ?? {});
+    const unitMs = getMsPerHistogramUnit(spec);
+    const values = means && {
+      [metric.subject]: means.subject * (unitMs ?? 1),
+      [getOtherVersion(metric.subject)]: means.reference * (unitMs ?? 1),
+    };
+    const unit = unitMs === null ? spec.unit : 'ms';
+    return { ...common, canary: null, stable: null, ...values, unit, requests: null, failures: null };
+  }
+  return { ...common, unit: null, ...toStepCounts(metric.step) };
+};
+
+/** Counts are rounded, because subtracting probes or an earlier job's requests can leave fractions. */
+const toStepCounts = (counts: CountsByVersion): Pick<StepMetric, 'canary' | 'stable' | 'requests' | 'failures'> => {
+  const roundCounts = ({ requests, failures }: RequestCounts): RequestCounts =>
+    sanitiseCounts({ requests: Math.round(requests), failures: Math.round(failures) });
+  const [canary, stable] = [roundCounts(counts.canary), roundCounts(counts.stable)];
+  return {
+    canary: canary.requests === 0 ? null : computeFailureRatio(canary),
+    stable: stable.requests === 0 ? null : computeFailureRatio(stable),
+    requests: { canary: canary.requests, stable: stable.requests },
+    failures: { canary: canary.failures, stable: stable.failures },
+  };
+};
+
+/**
+ * Adds the requests of a period without a job to the step that it belongs to. A job that takes over only to roll back
+ * ends that step before its first query. `before` holds the metrics before the latest query.
+ */
+export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState[]): Rollout => {
+  const record = rollout.steps.at(-1);
+  if (rollout.phase !== 'rolling-back' || record === undefined || record.verdict === 'passed') return rollout;
+  // A step that the earlier job ended does not span the period.
+  if ((record.endedAt ?? 0) < (rollout.unwatched.at(-1)?.to ?? Infinity)) return rollout;
+  const metrics = record.metrics.map((stepMetric): StepMetric => {
+    const [earlier, current] = [before, rollout.metrics].map((list) =>
+      list.find(({ name }) => name === stepMetric.name),
+    );
+    const { requests, failures } = stepMetric;
+    if (earlier === undefined || current === undefined || requests === null || failures === null) return stepMetric;
+    const isGapInStep = (version: VersionRole): boolean =>
+      (earlier.uncountedSince?.[version] ?? Infinity) < (record.endedAt ?? 0) &&
+      rollout.reason?.metric !== stepMetric.name;
+    if (!isGapInStep('canary') && !isGapInStep('stable')) return stepMetric;
+    const addGap = (version: VersionRole): RequestCounts => {
+      const counted = { requests: requests[version], failures: failures[version] };
+      if (!isGapInStep(version)) return counted;
+      return addRequestCounts(counted, {
+        requests: current.total[version].requests - earlier.total[version].requests,
+        failures: current.total[version].failures - earlier.total[version].failures,
+      });
+    };
+    const since = earlier.uncountedSince?.canary ?? earlier.uncountedSince?.stable ?? 0;
+    const verdict = { verdict: 'ignored', odds: null, explanation: `not analysed after ${formatTime(since)}` } as const;
+    return { ...stepMetric, ...verdict, ...toStepCounts({ canary: addGap('canary'), stable: addGap('stable') }) };
+  });
+  return { ...rollout, steps: [...rollout.steps.slice(0, -1), { ...record, metrics }] };
+};

@@ -1,0 +1,96 @@
+// Reads and writes the `last-release` annotation on stable.
+import { buildAddOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
+import {
+  buildLastRollbackFields,
+  LAST_RELEASE_ANNOTATION,
+  type LastRelease,
+  parseLastReleaseAnnotation,
+  RELEASE_RECORD_ANNOTATION,
+} from '../../../base/kube/objects/last-release.ts';
+import {
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  toCacheKey,
+  type WriteRequest,
+} from '../../../base/kube/objects/objects.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
+import type { Target } from '../../../base/model/target.ts';
+import type { Cluster } from '../../../base/ports/cluster.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import type { ReconcileContext } from './context.ts';
+import { readObjectsIntoCache } from './observe.ts';
+
+const READ_TIMEOUT_MS: Ms = 10_000;
+
+/**
+ * Reads stable's `last-release` annotation. The result is empty if stable cannot be read, which the pre-flight checks
+ * report.
+ */
+export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Promise<LastRelease> => {
+  const read = await readObjectsIntoCache(cluster, [stable], AbortSignal.timeout(READ_TIMEOUT_MS));
+  return parseLastReleaseAnnotation(read.kind === 'read' ? getCachedObject(read.cache, stable) : null);
+};
+
+export const isRollbackRelease = ({ template, manifest }: Target): boolean =>
+  template !== null && manifest === undefined;
+
+const belongsToWholeRelease = ({ metadata: { annotations = {} } }: KubeObject): boolean =>
+  RELEASE_RECORD_ANNOTATION in annotations || 'meta.helm.sh/release-name' in annotations;
+
+/** Builds the new value of the `last-release` annotation, or returns null if it must not change. */
+const buildLastReleaseRecord = (
+  { workload, clock }: ReconcileContext,
+  rollout: Rollout,
+  cache: ObjectCache,
+  stable: KubeObject,
+): LastRelease | null => {
+  const { run, target } = rollout.plan;
+  const previous = parseLastReleaseAnnotation(stable);
+  if (!rollout.undoes) {
+    const profile = { ...previous.profile, ...rollout.profile };
+    const isTemplateOnly = target.application === undefined && belongsToWholeRelease(stable);
+    // A re-run of a rollback that is incomplete must complete it.
+    const isRollback = isRollbackRelease(target) && rollout.application?.failure === undefined;
+    return {
+      ...(isRollback ? buildLastRollbackFields(previous, run) : pickWorkflowRunAttemptFields(run)),
+      ...(isTemplateOnly && { templateOnlyAt: Math.round(clock.now()) }),
+      ...(Object.keys(profile).length > 0 && { profile }),
+    };
+  }
+  // If `command: rollback` is undone, its ReplicaSet stays available to later rollbacks, because that version has
+  // served users before.
+  if (isRollbackRelease(target)) return null;
+  const abandoned = workload.revisionsOfRelease?.(cache, target) ?? [];
+  if (abandoned.length === 0) return null;
+  return { ...previous, abandoned: [...new Set([...(previous.abandoned ?? []), ...abandoned])] };
+};
+
+const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): readonly PatchOperation[] => {
+  const text = JSON.stringify(record);
+  if (text === (stable.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '{}')) return [];
+  return stable.metadata.annotations === undefined
+    ? [buildAddOperation('/metadata/annotations', { [LAST_RELEASE_ANNOTATION]: text })]
+    : [buildAddOperation(`/metadata/annotations/${LAST_RELEASE_ANNOTATION.replaceAll('/', '~1')}`, text)];
+};
+
+/**
+ * Adds the `last-release` annotation to the patch that ends this run's ownership of stable after a promotion. That
+ * patch tests the ownership, so a run that lost its lock cannot write the annotation.
+ */
+export const withLastReleaseAnnotation = (
+  context: ReconcileContext,
+  rollout: Rollout,
+  cache: ObjectCache,
+  request: WriteRequest,
+): WriteRequest => {
+  const { namespace, deployment } = rollout.plan.target;
+  const ref = context.workload.getStableRef(namespace, deployment);
+  const stable = getCachedObject(cache, ref);
+  if (rollout.phase !== 'promoting' || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
+  const record = buildLastReleaseRecord(context, rollout, cache, stable);
+  if (record === null || !Array.isArray(request.body)) return request;
+  return { ...request, body: [...request.body, ...buildLastReleaseOperations(stable, record)] };
+};

@@ -1,0 +1,317 @@
+// Generates the requests of the `load` input at a fixed rate, whether or not earlier ones have got a response.
+
+import { isReadyConditionTrue } from '../../../base/kube/objects/conditions.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
+import {
+  type GeneratedRequest,
+  LOAD_ROUND_MS,
+  type LoadResult,
+  type LoadRound,
+  type PlannedLoad,
+  type UnsentLoadRequest,
+} from '../../../base/model/load.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { Sample } from '../../../base/model/sample.ts';
+import { toCanaryPodPort } from '../../../base/model/service-ports.ts';
+import type { LoadTarget } from '../../../base/ports/load-sender.ts';
+import { type Ms, ok, problem, type Result, type VersionRole } from '../../../base/util/units.ts';
+import type { ReconcileContext } from './context.ts';
+import { resolvePodPort } from './smoke.ts';
+import { describeCanaryOnlyRequestLoss, type LoadAttempt, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
+
+const POD_LIST_MAX_AGE_MS: Ms = 10_000;
+const POD_LIST_TIMEOUT_MS: Ms = 5_000;
+/**
+ * `load` starts no new round of requests while this many are in flight, because each one that hangs holds a connection
+ * to the API server.
+ */
+const MAX_REQUESTS_IN_FLIGHT = 150;
+/**
+ * How long generated requests are remembered, so that they can be subtracted from counters. This exceeds a scrape
+ * interval plus its delay.
+ */
+const REQUEST_RETENTION_MS: Ms = 180_000;
+
+type LoadContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'load'>;
+
+export interface LoadGenerator {
+  /**
+   * Sends one round of requests, and returns the rounds that have ended since the last call. `share` is the canary's
+   * share, from 0 to 1.
+   */
+  next(share: number, cache: ObjectCache, signal: AbortSignal): Promise<readonly LoadRound[]>;
+  /** Adds the recent generated requests to a sample, so that the analysis can subtract them. */
+  annotate(sample: Sample): Sample;
+}
+
+type PodListResult = Result<readonly KubeObject[], string>;
+
+interface GeneratorState {
+  readonly context: LoadContext;
+  readonly target: Plan['target'];
+  readonly load: PlannedLoad;
+  /** Aborts the generated requests that are in flight. */
+  readonly stopSignal: AbortSignal;
+  readonly lists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<PodListResult> }>;
+  /** For each pod, when it got its first generated request, and how many it has responded to. */
+  readonly pods: Map<string, { readonly since: Ms; answered: number }>;
+  /**
+   * The number of requests sent so far, for each `load` entry and version. It selects the next pod in round-robin
+   * order.
+   */
+  readonly turns: Map<string, number>;
+  /**
+   * For each `load` entry, a running total that splits requests between the versions. Each request adds the canary's
+   * share, and goes to the canary whenever the total reaches 1. Only the fraction is kept.
+   */
+  readonly owed: number[];
+  readonly ended: LoadRound[];
+  /** The requests that the latest `load` rounds tried to send, oldest round first. */
+  readonly attempts: (readonly LoadAttempt[])[];
+  /**
+   * Resolves once all earlier `load` rounds have been reported. Rounds are reported in order. Otherwise the rounds that
+   * finish quickly could pass a step while a round with a hanging request is still open.
+   */
+  reported: Promise<unknown>;
+  generated: GeneratedRequest[];
+  inFlight: number;
+  pausedUntil: Ms;
+}
+
+/**
+ * Returns a version's pods that are not terminating, from a list made no earlier than `since`. Returns an error message
+ * if they cannot be listed.
+ */
+const listVersionPods = (
+  state: GeneratorState,
+  version: VersionRole,
+  cache: ObjectCache,
+  since: Ms,
+): Promise<PodListResult> => {
+  const { cluster, workload, clock } = state.context;
+  const cachedList = state.lists.get(version);
+  if (cachedList !== undefined && cachedList.at >= since) return cachedList.pods;
+  const signal = AbortSignal.any([state.stopSignal, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
+  const pods = cluster.list(workload.getPodsRef(cache, state.target, version), signal).then((listResult) => {
+    if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.lists.delete(version);
+    if (listResult.kind !== 'ok') return problem(`the pods could not be listed: ${listResult.message}`);
+    return ok(listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
+  });
+  state.lists.set(version, { at: clock.now(), pods });
+  return pods;
+};
+
+/** Returns the pod or URL that a generated request is sent to, or null if the pod lacks the named port. */
+export const findLoadTarget = (
+  { preview, namespace, application }: Plan['target'],
+  port: string,
+  version: VersionRole,
+  pod: KubeObject | undefined,
+): LoadTarget | null => {
+  if (pod === undefined) return { kind: 'url', cohort: version === 'canary' ? (preview?.cohort ?? null) : null };
+  const portNumber = resolvePodPort(pod, version === 'canary' ? toCanaryPodPort(port, application?.portChanges) : port);
+  return portNumber === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: portNumber };
+};
+
+type CompletedRequest = LoadResult & { readonly kind: 'completed'; readonly pod: string | null };
+type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly arm: VersionRole });
+
+const sendLoadRequest = async (
+  state: GeneratorState,
+  request: number,
+  version: VersionRole,
+  pods: readonly KubeObject[],
+): Promise<RequestAttempt> => {
+  const { clock, load: sender } = state.context;
+  const { port = '', path = '' } = state.load.requests[request] ?? {};
+  const turn = state.turns.get(`${request} ${version}`) ?? 0;
+  state.turns.set(`${request} ${version}`, turn + 1);
+  const target = findLoadTarget(state.target, port, version, pods[turn % pods.length]);
+  if (target === null) return { kind: 'unsent', arm: version, why: `the ${version} pods have no port named ${port}` };
+  if (sender === undefined) return { kind: 'unsent', arm: version, why: 'this job cannot send requests' };
+  const pod = target.kind === 'pod' ? target.name : null;
+  const at = clock.now();
+  const podStats = state.pods.get(pod ?? version) ?? { since: at, answered: 0 };
+  state.pods.set(pod ?? version, podStats);
+  state.inFlight += 1;
+  const response = await sender.send(state.load, request, target, state.stopSignal);
+  state.inFlight -= 1;
+  const now = clock.now();
+  if (response.kind === 'unsent') {
+    state.pausedUntil = Math.max(state.pausedUntil, now + (response.retryAfterMs ?? 0));
+    return { ...response, arm: version };
+  }
+  if (response.kind === 'response' && pod !== null) {
+    podStats.answered += 1;
+    state.generated.push({
+      pod,
+      at: now,
+      nth: podStats.answered,
+      path: path.replace(/\?.*/, ''),
+      status: response.status,
+    });
+  }
+  // Stable's pods count as warm, because they were running before the rollout.
+  const podAgeMs = version === 'stable' ? Number.POSITIVE_INFINITY : at - podStats.since;
+  return { kind: 'completed', request, arm: version, pod, response, ms: Math.max(0, now - at), podAgeMs };
+};
+
+/**
+ * Collects the results of one round of `load` requests. If a version had failures, the results from its pods that have
+ * since been evicted or deleted are dropped. No Service would have sent user requests to those pods.
+ */
+const summariseLoadRound = async (
+  state: GeneratorState,
+  at: Ms,
+  attempts: readonly RequestAttempt[],
+  cache: ObjectCache,
+): Promise<LoadRound> => {
+  const completed = attempts.filter((attempt) => attempt.kind === 'completed');
+  const isPossiblePodLoss = ({ pod, request, response }: CompletedRequest): boolean =>
+    pod !== null &&
+    // A 4xx status may also come from the API server's proxy, for a pod that is gone. A HEAD response has no body to
+    // show that, so for HEAD a 4xx also counts as a possibly lost pod.
+    (response.kind !== 'response' || response.status >= (state.load.requests[request]?.method === 'HEAD' ? 400 : 500));
+  const now = state.context.clock.now();
+  const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ arm }) => arm))];
+  const lists = await Promise.all(suspectVersions.map((version) => listVersionPods(state, version, cache, now)));
+  const podNames = new Set<string>();
+  for (const list of lists) {
+    if (!list.ok) return { at, results: [], trouble: list.problem };
+    for (const { metadata } of list.value) podNames.add(metadata.name);
+  }
+  const results = completed.filter(({ arm, pod }) => !suspectVersions.includes(arm) || podNames.has(pod ?? ''));
+  return { at, results, trouble: attempts.find((attempt) => attempt.kind === 'unsent')?.why ?? null };
+};
+
+/**
+ * Withholds the results of a `load` round while requests fail to reach the canary but not stable. Otherwise a step
+ * could pass on only the requests that got through.
+ */
+const dropLoadResultsIfCanaryMissesRequests = (
+  state: GeneratorState,
+  round: LoadRound,
+  attempts: readonly RequestAttempt[],
+): LoadRound => {
+  // Throttled requests do not count as lost. Throttling pauses the load generator, so it does not hit the two versions
+  // at random, and would distort the comparison of their losses.
+  const comparedAttempts = attempts.filter(
+    (attempt) => attempt.kind === 'completed' || attempt.retryAfterMs === undefined,
+  );
+  state.attempts.push(
+    comparedAttempts.map((attempt) => ({ arm: attempt.arm, why: attempt.kind === 'completed' ? null : attempt.why })),
+  );
+  if (state.attempts.length > MAX_COMPARED_ROUNDS) state.attempts.shift();
+  const loss = describeCanaryOnlyRequestLoss(state.attempts.flat());
+  return loss === null ? round : { at: round.at, results: [], trouble: loss };
+};
+
+/**
+ * Returns the send times within one round of `load` requests. The requests of each entry in `load` are spread evenly
+ * over the round, and the entries are staggered.
+ */
+const listLoadRequestSendTimes = ({
+  requests,
+}: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
+  requests
+    .flatMap(({ rate }, request) =>
+      Array.from({ length: 2 * rate }, (_, slot) => ({
+        request,
+        offset: Math.floor(((slot + request / requests.length) * LOAD_ROUND_MS) / (2 * rate)),
+      })),
+    )
+    .sort((a, b) => a.offset - b.offset);
+
+/**
+ * Returns the ready pods of both versions, or a message if either version has none. With `load-url`, no pods are
+ * needed.
+ */
+const listReadyPodsForLoadTest = async (
+  state: GeneratorState,
+  cache: ObjectCache,
+): Promise<Result<Record<VersionRole, readonly KubeObject[]>, string>> => {
+  if (state.load.hasUrl) return ok({ canary: [], stable: [] });
+  const since = state.context.clock.now() - POD_LIST_MAX_AGE_MS;
+  const [canary, stable] = await Promise.all([
+    listVersionPods(state, 'canary', cache, since),
+    listVersionPods(state, 'stable', cache, since),
+  ]);
+  if (!canary.ok) return canary;
+  if (!stable.ok) return stable;
+  const ready = {
+    canary: canary.value.filter(isReadyConditionTrue),
+    stable: stable.value.filter(isReadyConditionTrue),
+  };
+  if (ready.canary.length === 0) return problem('no canary pod is ready');
+  if (ready.stable.length === 0) return problem('no stable pod is ready');
+  return ok(ready);
+};
+
+const sendLoadRound = async (
+  state: GeneratorState,
+  share: number,
+  cache: ObjectCache,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { clock } = state.context;
+  const pods = await listReadyPodsForLoadTest(state, cache);
+  const at = clock.now();
+  const attempts: Promise<RequestAttempt>[] = [];
+  if (!pods.ok) {
+    state.ended.push({ at, results: [], trouble: pods.problem });
+  } else if (state.inFlight < MAX_REQUESTS_IN_FLIGHT) {
+    for (const { request, offset } of listLoadRequestSendTimes(state.load)) {
+      await clock.sleepUntil(at + offset, signal);
+      if (clock.now() < state.pausedUntil) break;
+      const owed = (state.owed[request] ?? 0.5) + share;
+      const version = owed >= 1 ? 'canary' : 'stable';
+      state.owed[request] = owed % 1;
+      attempts.push(sendLoadRequest(state, request, version, pods.value[version]));
+    }
+  }
+  if (attempts.length > 0) {
+    const round = Promise.all(attempts).then(async (roundAttempts) =>
+      dropLoadResultsIfCanaryMissesRequests(
+        state,
+        await summariseLoadRound(state, at, roundAttempts, cache),
+        roundAttempts,
+      ),
+    );
+    state.reported = Promise.all([round, state.reported]).then(([ended]) => state.ended.push(ended));
+  }
+  await clock.sleepUntil(at + LOAD_ROUND_MS, signal);
+};
+
+/** Creates the generator for a plan's `load` requests. Returns null if the plan has no `load`. */
+export const createLoadGenerator = (
+  context: LoadContext,
+  { target, load }: Plan,
+  stopSignal: AbortSignal,
+): LoadGenerator | null => {
+  if (load === undefined) return null;
+  const state: GeneratorState = {
+    context,
+    target,
+    load,
+    stopSignal,
+    lists: new Map(),
+    pods: new Map(),
+    turns: new Map(),
+    owed: [],
+    ended: [],
+    attempts: [],
+    reported: Promise.resolve(),
+    generated: [],
+    inFlight: 0,
+    pausedUntil: 0,
+  };
+  return {
+    next: async (share, cache, signal) => {
+      await sendLoadRound(state, share, cache, signal);
+      const oldest = context.clock.now() - REQUEST_RETENTION_MS;
+      state.generated = state.generated.filter(({ at }) => at >= oldest);
+      return state.ended.splice(0);
+    },
+    annotate: (sample) => ({ ...sample, generated: [...state.generated] }),
+  };
+};

@@ -1,0 +1,220 @@
+import {
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  formatObjectRef,
+  getCachedObject,
+  isListRef,
+  type KubeObject,
+  NODE,
+  type ObjectCache,
+  type ObjectRef,
+  type ReadRef,
+  toCacheKey,
+} from '../../../base/kube/objects/objects.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import {
+  findStartFailureReason,
+  mayPodBeRunning,
+  type PodHealth,
+  readPodHealth,
+} from '../../../base/model/pod-health.ts';
+import type { Effect, Observation, Rollout, VersionStatus } from '../../../base/model/rollout.ts';
+import type { Target } from '../../../base/model/target.ts';
+import type { Traffic } from '../../../base/model/traffic.ts';
+import type { CallProblem, CallResult, Cluster } from '../../../base/ports/cluster.ts';
+import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { findDriftedCanaryImage, findDriftedStableImage } from '../machine/tag-drift.ts';
+import { findWhoChangedRoute } from './changed-by.ts';
+import type { ReconcileContext } from './context.ts';
+import { listRouterCreatedRefs } from './router-objects.ts';
+
+type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
+type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
+
+/**
+ * Lists the objects that a poll of the cluster reads. The routine (`light`) poll during a step makes no list requests,
+ * and reads only the routes and the workloads.
+ */
+export const listObjectsToPoll = (
+  { router, workload }: Adapters,
+  plan: Pick<Plan, 'target'>,
+  depth: ObserveEffect['depth'],
+): readonly ReadRef[] => {
+  const refs = [
+    ...router.listReads(plan.target),
+    ...listRouterCreatedRefs(plan.target),
+    ...workload.listReads(plan.target, depth === 'pods'),
+  ];
+  if (depth !== 'light') return refs;
+  const { kind } = workload.getCanaryRef(plan.target);
+  return refs.filter((ref) => !isListRef(ref) && (ref.kind === kind || isRouteRef(plan, ref)));
+};
+
+const isRouteRef = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
+  [...plan.target.routes, ...listRouterCreatedRefs(plan.target)].some(
+    (route) => !isListRef(ref) && route.kind === ref.kind && route.name === ref.name,
+  );
+
+/**
+ * Builds the result of a poll from the cached Kubernetes objects: the traffic split and the status of both versions. It
+ * does no I/O.
+ */
+export const buildClusterPollResult = (
+  adapters: Adapters,
+  rollout: Rollout,
+  poll: ObserveEffect,
+  cache: ObjectCache,
+  at: Ms,
+): Observation => {
+  const { router, workload, guard } = adapters;
+  const { target, original } = rollout.plan;
+  const traffic = router.readTraffic(cache, target, original);
+  const versions = workload.observe(cache, target);
+  const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.want);
+  const readVersionHealth = (version: VersionRole): readonly PodHealth[] =>
+    readPodHealth(workload.listPods(cache, target, version));
+  const deployment = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'));
+  return {
+    at,
+    ...(poll.depth === 'pods' && {
+      health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
+      canaryPods: workload.listPods(cache, target, 'canary').filter(mayPodBeRunning).length,
+    }),
+    asked: poll.want,
+    traffic: traffic.ok ? traffic.value : null,
+    trafficProblem: traffic.ok ? null : traffic.problem,
+    changedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
+    asWanted,
+    verification: router.verify(cache, target, poll.want, original),
+    progress: poll.stage === null ? null : workload.readProgress(cache, target, poll.stage),
+    restored: wereAllRoutesRead(router, cache, target) && router.restore(cache, target, original, guard).length === 0,
+    stable: versions.stable === null ? null : withoutStalePodData(versions.stable, poll),
+    canary: versions.canary === null ? null : buildCanaryStatus(versions.canary, failure, poll),
+  };
+};
+
+const buildCanaryStatus = (canary: VersionStatus, failure: string | null, poll: ObserveEffect): VersionStatus => ({
+  ...withoutStalePodData(canary, poll),
+  ...(failure !== null && { failure }),
+  // The routine poll during a step does not read EndpointSlices, so the canary's endpoint count is unknown.
+  endpoints: poll.depth === 'light' ? null : canary.endpoints,
+});
+
+/**
+ * Clears the per-pod values from which container restarts are detected, unless this poll read the pods. The values
+ * could otherwise come from pods that an earlier poll left in the cache.
+ */
+const withoutStalePodData = (version: VersionStatus, { depth }: ObserveEffect): VersionStatus =>
+  depth === 'pods' ? version : { ...version, lives: null };
+
+/** True if every route object was read. A route that cannot be read may still send traffic to the canary. */
+const wereAllRoutesRead = ({ listUnreadableRoutes }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>
+  findUnreadRoute(cache, target.routes) === null && (listUnreadableRoutes?.(cache, target) ?? []).length === 0;
+
+/**
+ * True if the route already has the desired traffic split. During a rollback, a missing canary backend is as good as
+ * one with weight 0.
+ */
+const hasDesiredTraffic = (
+  { router, guard }: Adapters,
+  rollout: Rollout,
+  cache: ObjectCache,
+  desiredTraffic: Traffic,
+): boolean => {
+  const { target, original } = rollout.plan;
+  if (rollout.phase === 'rolling-back')
+    return wereAllRoutesRead(router, cache, target) && router.planRollback(cache, target, guard, original).length === 0;
+  const planned = router.planTraffic(cache, target, desiredTraffic, guard, original);
+  return planned.ok && planned.value.length === 0;
+};
+
+/**
+ * Returns the cache with the nodes added, if a pod runs a different digest than the analysed one. The nodes can show
+ * that it is the same image on another platform. Returns null if no digest differs, or if the nodes cannot be listed.
+ */
+export const readNodesIfDigestsDiffer = async (
+  cluster: Cluster,
+  rollout: Pick<Rollout, 'analysed' | 'committedAt'>,
+  observation: Observation,
+  poll: ObserveEffect,
+  cache: ObjectCache,
+  signal: AbortSignal,
+): Promise<ObjectCache | null> => {
+  const isUpdated = poll.stage?.kind === 'update-stable' && observation.progress?.kind === 'done';
+  const driftedStableImage = isUpdated ? findDriftedStableImage(observation, rollout.analysed) : null;
+  const driftedCanaryImage = rollout.committedAt === null ? findDriftedCanaryImage(rollout, observation) : null;
+  if (driftedStableImage === null && driftedCanaryImage === null) return null;
+  const nodes = createListRef(NODE, '');
+  const response = await cluster.list(nodes, signal);
+  if (response.kind !== 'ok') return null;
+  return mergeCaches(cache, { objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) });
+};
+
+export const EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
+
+type ReadResult =
+  | { readonly kind: 'read'; readonly cache: ObjectCache }
+  | { readonly kind: 'failed'; readonly problem: CallProblem; readonly what: string };
+
+/**
+ * Reads all objects and lists in parallel. A missing object is cached as `null`, and a kind that is not served as an
+ * empty list. Any other error fails the whole read, because a partial snapshot must not be evaluated.
+ *
+ * A route that is served only in other API versions still exists, and may send traffic to the canary. It is left out of
+ * the cache, as if it had not been read.
+ */
+export const readObjectsIntoCache = async (
+  cluster: Cluster,
+  refs: readonly ReadRef[],
+  signal: AbortSignal,
+  routes: readonly ObjectRef[] = [],
+): Promise<ReadResult> => {
+  const uniqueRefs = [...new Map(refs.map((ref) => [toCacheKey(ref), ref])).values()];
+  const responses = await Promise.all(uniqueRefs.map((ref) => readObjectOrList(cluster, ref, signal)));
+  const objects = new Map<string, KubeObject | null>();
+  const lists = new Map<string, readonly KubeObject[]>();
+  for (const { ref, response } of responses) {
+    if (response.kind !== 'ok' && response.kind !== 'missing')
+      return { kind: 'failed', problem: response, what: describeReadRef(ref) };
+    if (isListRef(ref))
+      lists.set(toCacheKey(ref), response.kind === 'ok' ? (response.value as readonly KubeObject[]) : []);
+    else objects.set(toCacheKey(ref), response.kind === 'ok' ? (response.value as KubeObject) : null);
+  }
+  const missingRoutes = routes.filter((ref) => objects.get(toCacheKey(ref)) === null);
+  if (missingRoutes.length === 0) return { kind: 'read', cache: { objects, lists } };
+
+  const discovery = await cluster.discover(missingRoutes, signal);
+  if (discovery.kind !== 'ok') return { kind: 'failed', problem: discovery, what: 'the route APIs' };
+  for (const [index, ref] of missingRoutes.entries()) {
+    const versions = discovery.value[index] ?? [];
+    if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(toCacheKey(ref));
+  }
+  return { kind: 'read', cache: { objects, lists } };
+};
+
+/** Returns the first route that is missing from the cache because its API version is not served any more, or null. */
+export const findUnreadRoute = (cache: ObjectCache, routes: readonly ObjectRef[]): ObjectRef | null =>
+  routes.find((ref) => !cache.objects.has(toCacheKey(ref))) ?? null;
+
+const describeReadRef = (ref: ReadRef): string =>
+  isListRef(ref) ? `${ref.plural} in ${ref.namespace}` : formatObjectRef(ref);
+
+type ReadResponse = CallResult<KubeObject | readonly KubeObject[]>;
+
+const readObjectOrList = async (
+  cluster: Cluster,
+  ref: ReadRef,
+  signal: AbortSignal,
+): Promise<{ ref: ReadRef; response: ReadResponse }> => ({
+  ref,
+  response: isListRef(ref) ? await cluster.list(ref, signal) : await cluster.read(ref, signal),
+});
+
+/** Merges two object caches. Entries in the newer one replace those in the older one. */
+export const mergeCaches = (older: ObjectCache, newer: ObjectCache): ObjectCache => ({
+  objects: new Map([...older.objects, ...newer.objects]),
+  lists: new Map([...older.lists, ...newer.lists]),
+});

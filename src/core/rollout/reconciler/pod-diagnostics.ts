@@ -1,0 +1,110 @@
+import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects/objects.ts';
+import type { PodNote } from '../../../base/model/outcome.ts';
+import {
+  computeMeanPodUsage,
+  POD_METRICS,
+  type PodDiagnostics,
+  type PodResourceUsage,
+} from '../../../base/model/pod-diagnostics.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
+import { groupCanaryLogErrors } from '../../analysis/logs/error-groups.ts';
+import type { ReconcileContext } from './context.ts';
+import { listFailedJobCheckPods } from './jobs.ts';
+import { readObjectsIntoCache } from './observe.ts';
+import { listContainerStates, readFailedPodStatesAndLogs, sortPodsWorstFirst } from './pod-notes.ts';
+
+const LOG_LIMITS = { pods: 3, containers: 2, lines: 5_000 } as const;
+
+const DIAGNOSTICS_TIMEOUT_MS = 5_000;
+
+export interface PodReport {
+  readonly pods: readonly PodNote[];
+  readonly signs?: PodDiagnostics;
+}
+
+/**
+ * Collects pod states, logs and resource usage before the pods are deleted, including those of a failed Job check. It
+ * never throws, and leaves out anything that cannot be read.
+ */
+export const collectPodReport = async (context: ReconcileContext, rollout: Rollout): Promise<PodReport> => {
+  const { cluster, workload, cancelled } = context;
+  const { target } = rollout.plan;
+  const signal = AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS);
+  try {
+    const [read, jobPods] = await Promise.all([
+      readObjectsIntoCache(cluster, workload.listReads(target, true), signal),
+      listFailedJobCheckPods(context, rollout, signal),
+    ]);
+    if (read.kind === 'failed') return { pods: [] };
+    const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.listPods(read.cache, target, 'canary'))];
+    const [pods, diagnostics] = await Promise.all([
+      rollout.phase === 'rolling-back' ? readFailedPodStatesAndLogs(context, failedPods, signal) : [],
+      // A cancelled job skips the diagnostics, because it has only seconds left.
+      cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.cache, AbortSignal.any([signal, cancelled])),
+    ]);
+    return diagnostics === null ? { pods } : { pods, signs: diagnostics };
+  } catch {
+    return { pods: [] };
+  }
+};
+
+type DiagnosticsContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'readsLogs'>;
+
+export const readPodDiagnostics = async (
+  context: DiagnosticsContext,
+  rollout: Rollout,
+  cache: ObjectCache,
+  signal: AbortSignal,
+): Promise<PodDiagnostics> => {
+  const { cluster, workload, readsLogs = true } = context;
+  const { target } = rollout.plan;
+  const readVersionUsage = async (version: VersionRole): Promise<PodResourceUsage | null> => {
+    const listResult = await cluster.list({ ...workload.getPodsRef(cache, target, version), ...POD_METRICS }, signal);
+    return listResult.kind === 'ok' ? computeMeanPodUsage(listResult.value) : null;
+  };
+  const readVersionLogs = async (version: VersionRole): Promise<readonly string[]> => {
+    const pods = readsLogs
+      ? sortPodsWorstFirst(workload.listPods(cache, target, version)).slice(0, LOG_LIMITS.pods)
+      : [];
+    return (await Promise.all(pods.map((pod) => readPodLogs(context, rollout, pod, signal)))).flat();
+  };
+  const [stable, canary, canaryLogs] = await Promise.all([
+    readVersionUsage('stable'),
+    readVersionUsage('canary'),
+    readVersionLogs('canary'),
+  ]);
+  // Stable's logs are read only if the canary logged errors that must be compared with them.
+  const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
+  const errors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
+  return { weight: rollout.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
+};
+
+/**
+ * Reads the logs of a pod's containers that are being released or are not healthy. The logs start at the canary's first
+ * user request, if it had one. Startup messages would otherwise look new, because stable logged them long ago.
+ */
+const readPodLogs = async (
+  { cluster, clock }: DiagnosticsContext,
+  { plan: { target }, traffic, startedAt }: Rollout,
+  pod: KubeObject,
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
+  const ref = createObjectRef(POD, target.namespace, pod.metadata.name);
+  const seconds = Math.max(1, Math.ceil((clock.now() - (traffic.firstAt ?? startedAt)) / 1_000));
+  const states = listContainerStates(pod);
+  const relevantStates = states.filter(
+    ({ name, isHealthy }) => !isHealthy || target.images.some(({ container }) => container === name),
+  );
+  const logReads = (relevantStates.length === 0 ? states : relevantStates)
+    .slice(0, LOG_LIMITS.containers)
+    .map(async ({ name, restarts }) => {
+      const previousFlags = restarts > 0 ? [true, false] : [false];
+      const responses = await Promise.all(
+        previousFlags.map((previous) => cluster.readLogs(ref, name, LOG_LIMITS.lines, previous, signal, seconds)),
+      );
+      // While a container waits to restart, its current and previous logs are the same, so duplicates are removed.
+      return [...new Set(responses.filter((response) => response.kind === 'ok').map(({ value }) => value))];
+    });
+  return (await Promise.all(logReads)).flat();
+};

@@ -1,0 +1,50 @@
+import type { JournalEntry } from '../../../base/model/journal.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';
+import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
+
+export const HEARTBEAT_INTERVAL_MS: Ms = 60_000;
+/**
+ * The periodic heartbeat log line is delayed by this much if a step is about to end, because the line that ends the
+ * step shows the same numbers.
+ */
+const STEP_END_GRACE_MS: Ms = 5_000;
+
+/**
+ * Creates the logger that reports each event's changes, and a heartbeat after a minute without a line. A warning that
+ * repeats within a minute, as from a retry or a flapping metric, goes to the debug log.
+ */
+export const createProgressLogger = (
+  log: (entry: JournalEntry) => void,
+  startedAt: Ms,
+): ((before: Rollout, event: RolloutEvent, after: Rollout, recorded?: Rollout) => void) => {
+  let lastShown = { at: startedAt, text: '' };
+  const warnedAt = new Map<string, Ms>();
+  const isRepeatedWarning = ({ level, text, at }: JournalEntry): boolean => {
+    if (level !== 'warning') return false;
+    for (const [warning, since] of warnedAt) if (at - since >= HEARTBEAT_INTERVAL_MS) warnedAt.delete(warning);
+    if (warnedAt.has(text)) return true;
+    warnedAt.set(text, at);
+    return false;
+  };
+  const writeLogEntry = (entry: JournalEntry): void => {
+    if (entry.level !== 'debug') lastShown = entry;
+    log(entry);
+  };
+  return (before, event, after, recorded) => {
+    for (const entry of buildEventLogEntries(before, event, after, recorded)) {
+      // After a takeover, handling a pending command may already have logged the first stage, so the same line is
+      // skipped.
+      if (event.kind === 'started' && entry.text === lastShown.text) continue;
+      // The reply to a command is never suppressed as a repeat.
+      writeLogEntry(event.kind !== 'commanded' && isRepeatedWarning(entry) ? { ...entry, level: 'debug' } : entry);
+    }
+    const isStepEnding =
+      hasStageFlag(after.stage, 'holdsStep') && isAwaitingEndOfStepData(after) && after.waits.length === 0;
+    if (event.now - lastShown.at >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
+      writeLogEntry(buildHeartbeatEntry(after, event.now));
+  };
+};

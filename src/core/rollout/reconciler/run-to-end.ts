@@ -1,0 +1,120 @@
+// Runs the reconcile loop to its end, reports progress, and cleans up.
+
+import type { RequestedCheck } from '../../../base/model/checks.ts';
+import { listMembers } from '../../../base/model/group.ts';
+import type { RunOutcome } from '../../../base/model/outcome.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
+import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import type { PodNote } from '../../../base/ports/reporter.ts';
+import type { LockHolder, StateStore } from '../../../base/ports/state-store.ts';
+import { withMessagesOfAllMembers } from '../machine/group/view.ts';
+import { getFailedCanaryExpiry } from '../machine/held-canary.ts';
+import { hasHaltedAfterCleanup } from '../machine/phases/verify-stable.ts';
+import type { JobDependencies, ReconcileContext } from './context.ts';
+import { getMemberContext } from './context.ts';
+import { releaseLock } from './lease.ts';
+import { collectPodReport, type PodReport } from './pod-diagnostics.ts';
+import { runReconcileLoop } from './reconcile.ts';
+import { removeReservations } from './reservations.ts';
+import { removeWatchdog } from './watchdog.ts';
+
+/** How a job ended, with the states and last log lines of the pods that failed. */
+export interface JobResult {
+  readonly outcome: RunOutcome;
+  readonly pods: readonly PodNote[];
+}
+
+/** Wraps the outcome of a job that has no failed pods to report. */
+export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, pods: [] });
+
+/**
+ * Runs the rollout until this job's part is over. It reports each milestone, collects the pods' logs if the rollout
+ * rolls back, and releases the lock at the end.
+ */
+export const runRolloutToEnd = async (
+  input: Pick<JobDependencies, 'progress' | 'watch' | 'notifier' | 'holder'> & { readonly store: StateStore },
+  context: ReconcileContext,
+  initialRollout: Rollout,
+  initialEvents: readonly RolloutEvent[] = [],
+): Promise<JobResult> => {
+  const withNotifierState = (store: StateStore): StateStore => input.notifier?.withMemos(store) ?? store;
+  let rollout = initialRollout;
+  let rollbackPodReport: Promise<PodReport> | null = null;
+  let finalStepPodReport: Promise<PodReport> | null = null;
+  let lastReported = { milestone: '', waits: '', at: 0 };
+  for await (const next of runReconcileLoop(
+    { ...context, store: withNotifierState(context.store) },
+    initialRollout,
+    initialEvents,
+  )) {
+    if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
+      finalStepPodReport ??= collectPodReport(getMemberContext(context, next), next);
+    rollout = next;
+    input.watch?.(next);
+    input.notifier?.onRolloutEvent(next);
+    if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(getMemberContext(context, next), next);
+    const milestone = buildProgressReportChangeKey(next);
+    const waits = JSON.stringify(listMembers(next).map((member) => member.waits.map(({ kind }) => kind)));
+    const now = context.clock.now();
+    const shouldReport =
+      milestone !== lastReported.milestone ||
+      (waits !== lastReported.waits && now - lastReported.at >= WAIT_REPORT_INTERVAL_MS);
+    if (!shouldReport) continue;
+    input.progress(withMessagesOfAllMembers(next));
+    lastReported = { milestone, waits, at: now };
+  }
+  const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), input.holder, context, rollout);
+  rollout = withMessagesOfAllMembers(rollout);
+  const warnings = cleanupWarning === null ? rollout.warnings : [...rollout.warnings, cleanupWarning];
+  const { pods, ...diagnostics } = (await (rollbackPodReport ?? finalStepPodReport)) ?? { pods: [] };
+  return { outcome: { kind: 'finished', rollout: { ...rollout, warnings }, ...diagnostics }, pods };
+};
+
+/**
+ * A change in what the rollout waits for is reported at most this often. Flapping data must not edit a pull request
+ * comment every few seconds, and GitHub accepts only 1000 statuses for a commit.
+ */
+const WAIT_REPORT_INTERVAL_MS = 60_000;
+
+/**
+ * Builds a key that changes whenever progress must be reported at once: for a new phase, step or held weight, a
+ * command, a pause or a workflow run.
+ */
+const buildProgressReportChangeKey = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
+  JSON.stringify([
+    phase,
+    step,
+    hasStageFlag(stage, 'holdsStep'),
+    asked.length,
+    paused?.since,
+    approval,
+    workflows?.map(getCheckStateAndRunId),
+  ]);
+
+const getCheckStateAndRunId = ({ state, run }: RequestedCheck): readonly unknown[] => [state, run?.id];
+
+const WATCHDOG_REMOVAL_TIMEOUT_MS = 20_000;
+
+/**
+ * Releases the lock, and deletes the state unless a later job needs it. Returns a warning if that fails, and otherwise
+ * null. The next run removes any leftovers.
+ */
+const cleanUpStateAndLock = async (
+  store: StateStore,
+  holder: LockHolder,
+  context: ReconcileContext,
+  rollout: Rollout,
+): Promise<string | null> => {
+  // A run that has lost the lock must make no further writes.
+  if (rollout.reason?.code === 'lock-lost') return null;
+  const isOpen = (rollout.phase === 'halted' && !hasHaltedAfterCleanup(rollout)) || rollout.phase === 'left';
+  if (!isOpen) {
+    const signal = AbortSignal.timeout(WATCHDOG_REMOVAL_TIMEOUT_MS);
+    for (const { plan } of listMembers(rollout)) await removeWatchdog(context, plan, signal);
+  }
+  const keepsState = isOpen || getFailedCanaryExpiry(rollout) !== null;
+  if (!keepsState) await removeReservations({ ...context, store, holder }, rollout.plan.target.group ?? []);
+  const error = await releaseLock({ ...context, store }, keepsState ? rollout : 'delete');
+  return error === null ? null : `Could not clean up the state ConfigMap and the Lease: ${error}`;
+};

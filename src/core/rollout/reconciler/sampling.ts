@@ -1,0 +1,193 @@
+import type { ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../../base/model/endpoint-placeholders.ts';
+import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import { getStaticPlaceholderValues } from '../../../base/model/placeholder-names.ts';
+import { bindPlaceholders } from '../../../base/model/placeholders.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
+import type { Placeholder } from '../../../base/model/spec.ts';
+import type { Target } from '../../../base/model/target.ts';
+import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
+import type { Workload } from '../../../base/ports/workload.ts';
+import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
+import { buildScrapeTargetSelectors, hasVectorFallback } from '../../../base/promql/scrape-targets.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { shortenQueryRanges } from '../../analysis/thresholds/query-range.ts';
+
+const VERSIONS: readonly VersionRole[] = ['stable', 'canary'];
+
+/** A `{{pods}}` value that matches no pod. A version without pods then gets no data, instead of the other version's. */
+const NO_PODS_PATTERN = 'canary-rollout-none';
+
+const buildPlaceholderValues = (
+  target: Target,
+  version: VersionRole,
+  pods: string | null,
+  windowMs: Ms,
+): Readonly<Record<Placeholder, string>> => ({
+  ...getStaticPlaceholderValues(target, version),
+  pods: pods ?? NO_PODS_PATTERN,
+  window: `${Math.max(1, Math.ceil(windowMs / 1000))}s`,
+});
+
+/** The raw data to fetch for a `query` metric instead of its value, or null to fetch the value. */
+export type RawQueryMode = 'counters' | 'points' | null;
+
+type CommonQueryFields = Pick<BoundQuery, 'metric' | 'arm' | 'replicaLabels' | 'pods'>;
+
+const buildMetricQueryForVersion = (
+  spec: MetricSpec,
+  common: CommonQueryFields,
+  fillPlaceholders: (text: string) => string,
+  raw: RawQueryMode,
+): BoundQuery => {
+  const isCanary = common.arm === 'canary';
+  switch (spec.kind) {
+    case 'counted': {
+      const { requests, failures } = (isCanary ? spec.canary : null) ?? spec;
+      return { ...common, kind: 'counted', requests: fillPlaceholders(requests), failures: fillPlaceholders(failures) };
+    }
+    case 'latency': {
+      const histogram = (isCanary ? spec.canaryHistogram : null) ?? spec.histogram;
+      const { bound, form } = spec;
+      return { ...common, kind: 'latency', histogram: fillPlaceholders(histogram), bound, ...(form && { form }) };
+    }
+    case 'measured':
+      return { ...common, kind: 'measured', query: fillPlaceholders(spec.query), ...(raw !== null && { [raw]: true }) };
+  }
+};
+
+/** The rollout that metrics are queried for, and the time of the query. */
+interface SamplingContext {
+  readonly rollout: Rollout;
+  readonly now: Ms;
+  /**
+   * True if the canary may have had traffic before the action began to follow a Flagger or Argo Rollouts release. Older
+   * data in a query's range then belongs to this canary.
+   */
+  readonly isJoined?: boolean;
+}
+
+/**
+ * Adds PromQL selectors to a `query` metric. The timestamps of their samples show when the version's pods were scraped.
+ * A query with its own fixed range gets no selectors, because scrape times do not show when that range is full of data.
+ */
+const withScrapeTargetSelectors = (
+  query: BoundQuery,
+  spec: MetricSpec,
+  fillPlaceholders: (text: string) => string,
+): BoundQuery => {
+  if (query.kind !== 'measured' || spec.kind !== 'measured' || classifyQueryLookback(spec.query) === 'range')
+    return query;
+  const targets = buildScrapeTargetSelectors(spec.query).map(fillPlaceholders);
+  return targets.length > 0 ? { ...query, targets } : query;
+};
+
+/**
+ * Prometheus needs up to this long to discover and scrape new pods. After that, a version without series may simply be
+ * idle.
+ */
+const DISCOVERY_MS: Ms = 30_000;
+
+const shouldAwaitScrapeTarget = (
+  spec: MeasuredSpec,
+  version: VersionRole,
+  { rollout, now }: SamplingContext,
+): boolean =>
+  version === getVersionUnderTest(rollout) &&
+  spec.onNoData === 'wait' &&
+  now - (rollout.stage.verifiedAt ?? rollout.stage.since) < Math.min(DISCOVERY_MS, rollout.plan.timings.noDataMs / 2) &&
+  hasVectorFallback(spec.query);
+
+const withRolloutQueryOptions = (
+  query: BoundQuery,
+  spec: MetricSpec,
+  fillPlaceholders: (text: string) => string,
+  during: SamplingContext | undefined,
+): BoundQuery => {
+  if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
+  const cut = during.isJoined === true ? null : shortenQueryRanges(during.rollout, spec, query.arm, during.now);
+  return {
+    ...query,
+    ...(cut !== null && {
+      cut: { ...cut, query: fillPlaceholders(cut.query), earlier: cut.earlier.map(fillPlaceholders) },
+    }),
+    ...(shouldAwaitScrapeTarget(spec, query.arm, during) && { needsTarget: true }),
+    ...((spec.min ?? 0) > 0 && { failsAtZero: true }),
+  };
+};
+
+/** Builds each metric's query once for each version, with the placeholders filled in for that version. */
+export const bindMetricQueries = (
+  metrics: readonly MetricSpec[],
+  workload: Workload,
+  cache: ObjectCache,
+  target: Target,
+  options: {
+    readonly windowMs: Ms;
+    readonly arms?: readonly VersionRole[];
+    readonly raw?: RawQueryMode;
+    readonly during?: SamplingContext;
+  },
+): readonly BoundQuery[] => {
+  const pods = workload.podsExpression(cache, target);
+  return metrics.flatMap((spec) =>
+    (options.arms ?? VERSIONS).map((version) => {
+      const values = buildPlaceholderValues(target, version, pods[version], options.windowMs);
+      const common = {
+        metric: spec.name,
+        arm: version,
+        replicaLabels: spec.replicaLabels,
+        pods: workload.getPodsRef(cache, target, version),
+        ...(spec.kind !== 'measured' &&
+          spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
+      };
+      const endpoint = spec.endpoint && bindEndpointPlaceholders(spec.endpoint, values);
+      if (endpoint !== undefined)
+        return {
+          ...buildMetricQueryForVersion(
+            spec,
+            common,
+            (text) => bindEndpointQueryPlaceholders(endpoint, text, values),
+            options.raw ?? null,
+          ),
+          endpoint,
+        };
+      if (spec.store !== undefined)
+        return {
+          ...buildMetricQueryForVersion(spec, common, (text) => text, options.raw ?? null),
+          store: { ...spec.store, values },
+        };
+      const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
+      const query = withScrapeTargetSelectors(
+        buildMetricQueryForVersion(spec, common, fillPlaceholders, options.raw ?? null),
+        spec,
+        fillPlaceholders,
+      );
+      return withRolloutQueryOptions(query, spec, fillPlaceholders, options.during);
+    }),
+  );
+};
+
+/**
+ * Turns missing data into empty counters for a version that is scaled to zero. It has served no requests, so none are
+ * missing.
+ */
+export const treatScaledToZeroAsIdle = (sample: Sample, metrics: readonly MetricSpec[], isAsleep: boolean): Sample => {
+  const { metric, arm } = sample;
+  const kind = metrics.find(({ name }) => name === metric)?.kind;
+  if (!isAsleep || sample.kind !== 'no-data' || kind === undefined || kind === 'measured') return sample;
+  return kind === 'latency'
+    ? { metric, arm, kind: 'buckets', buckets: [] }
+    : { metric, arm, kind: 'counters', requests: [], failures: [] };
+};
+
+/** Names the inputs that this job lacks for querying these metrics, or returns null if it has all of them. */
+export const findMissingMetricInputs = (
+  source: MetricsProvider | null,
+  metrics: readonly MetricSpec[],
+): string | null =>
+  source === null && metrics.length > 0
+    ? '`prometheus` or `scrape`'
+    : (source?.describeMissingInputs?.(metrics) ?? null);

@@ -1,0 +1,66 @@
+// Runs the GitHub Actions workflows of the `checks` input.
+
+import type { PlannedWorkflow, WORKFLOW_INPUT_NAMES, WorkflowOutcome } from '../../../base/model/checks.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { Effect, Rollout } from '../../../base/model/rollout.ts';
+import type { WorkflowRunRequest } from '../../../base/ports/workflows.ts';
+import type { ReconcileContext } from './context.ts';
+
+/**
+ * Returns the HTTP header that routes a request to the new version with the `preview` input, in the form that curl
+ * accepts. Returns '' without that input.
+ */
+const formatPreviewHeader = ({ target: { preview } }: Plan): string => {
+  if (preview === undefined || preview.match === true) return '';
+  const { kind, name, value } = preview.cohort;
+  return kind === 'header' ? `${name}: ${value}` : `Cookie: ${name}=${value}`;
+};
+
+type WorkflowInputName = (typeof WORKFLOW_INPUT_NAMES)[number];
+
+/** Builds the input values for a workflow check. A workflow receives only the inputs that it declares. */
+export const buildWorkflowInputs = (plan: Plan, step: number): Readonly<Record<WorkflowInputName, string>> => {
+  const { rolloutId, namespace, deployment, canaryService } = plan.target;
+  return {
+    // The check's id depends only on the rollout and the step, so a job that takes over computes the same one.
+    'check-id': `${rolloutId}-${step + 1}`,
+    rollout: rolloutId,
+    namespace,
+    deployment,
+    service: canaryService ?? '',
+    weight: String((plan.steps[step]?.weight ?? 0) / 100),
+    preview: formatPreviewHeader(plan),
+  };
+};
+
+const buildWorkflowDispatch = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): WorkflowRunRequest => {
+  const inputs = buildWorkflowInputs(plan, step);
+  return { file, ref, inputs, id: inputs['check-id'] };
+};
+
+const MAX_CANCEL_ATTEMPTS = 3;
+const CANCEL_RETRY_MS = 2_000;
+
+/** Starts, polls or cancels the run of a workflow check. */
+export const pollWorkflowCheck = async (
+  context: Pick<ReconcileContext, 'workflows' | 'clock'>,
+  { plan, workflows: requestedChecks = [] }: Pick<Rollout, 'plan' | 'workflows'>,
+  { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
+  signal: AbortSignal,
+): Promise<WorkflowOutcome> => {
+  const { workflows, clock } = context;
+  const plannedCheck = plan.workflows?.find((candidate) => candidate.file === file);
+  const requestedCheck = requestedChecks.find((candidate) => candidate.file === file && candidate.step === step);
+  if (plannedCheck === undefined || requestedCheck === undefined)
+    return { kind: 'unasked', why: 'it is not part of the plan', final: true };
+  if (workflows === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
+  const dispatch = buildWorkflowDispatch(plan, plannedCheck, step);
+  if (!cancels)
+    return requestedCheck.state === 'asked' ? workflows.start(dispatch) : workflows.poll(dispatch, requestedCheck.run);
+  let outcome = await workflows.cancel(dispatch, requestedCheck.run);
+  for (let tries = 1; tries < MAX_CANCEL_ATTEMPTS && outcome.kind !== 'cancelled'; tries += 1) {
+    await clock.sleepUntil(clock.now() + CANCEL_RETRY_MS, signal);
+    outcome = await workflows.cancel(dispatch, requestedCheck.run);
+  }
+  return outcome;
+};

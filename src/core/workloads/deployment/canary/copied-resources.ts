@@ -1,0 +1,123 @@
+// Creates and removes the canary's copies of policies, monitors, Services and autoscalers, as listed in the plan.
+import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
+import { buildTemporaryObjectCreateRequest, isOwnedByThisRun } from '../../../../base/kube/objects/managed.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
+  HORIZONTAL_POD_AUTOSCALER,
+  type ObjectCache,
+  type ReadRef,
+  SERVICE,
+  type WriteRequest,
+} from '../../../../base/kube/objects/objects.ts';
+import { keepScrapeAnnotations, withoutTrackingMetadata } from '../../../../base/kube/objects/tracking.ts';
+import type { StageProgress } from '../../../../base/model/rollout.ts';
+import type { CopiedResource, Target } from '../../../../base/model/target.ts';
+import { asRecord } from '../../../../base/util/shape.ts';
+import { ok, problem } from '../../../../base/util/units.ts';
+import {
+  buildNotLockedError,
+  combinePlannedRequests,
+  createPendingStageProgress,
+  type PlannedRequests,
+  PROGRESS_DONE,
+  planObjectDeletion,
+} from '../../requests.ts';
+import { asStringMap, omitKeys, toJson } from '../read/shape.ts';
+import { buildClusterIpServiceSpec } from './copy.ts';
+
+/** The maximum total size of all copied objects, which are saved in the rollout's state. */
+export const MAX_COPIED_BYTES = 128 * 1024;
+
+/**
+ * Lists the reads for the canary's copy of the HorizontalPodAutoscaler. No other copied object affects the rollout's
+ * progress, so only this one is read at every poll. Copied policies and monitors are read only when they are written,
+ * so a failure to read one blocks nothing else.
+ */
+export const listCopiedAutoscalerReads = (target: Target): readonly ReadRef[] =>
+  target.companions.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
+
+/**
+ * Builds the request that creates a copied policy, monitor, Service or autoscaler for the canary. The manifest comes
+ * from the saved state, which may have been tampered with. Only labels and annotations are therefore taken from its
+ * metadata, and a Service is always made cluster-internal.
+ */
+const buildCreateCopiedResourceRequest = (
+  { ref, body }: CopiedResource,
+  target: Target,
+  guard: FencingGuard,
+): WriteRequest => {
+  const metadata = asRecord(asRecord(body)['metadata']);
+  const content = Object.entries(omitKeys(asRecord(body), new Set(['status'])));
+  const copy = {
+    labels: withoutTrackingMetadata(asStringMap(metadata['labels'])),
+    annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])),
+    fields: Object.fromEntries(content.map(([name, value]) => [name, toJson(value)])),
+  };
+  if (ref.kind !== SERVICE.kind) return buildTemporaryObjectCreateRequest(ref, copy, target, guard);
+  const spec = asRecord(copy.fields['spec']);
+  const fields = { spec: buildClusterIpServiceSpec(spec, asStringMap(spec['selector'])) };
+  return buildTemporaryObjectCreateRequest(
+    ref,
+    { labels: copy.labels, annotations: keepScrapeAnnotations(copy.annotations), fields },
+    target,
+    guard,
+  );
+};
+
+const planCopiedResourceCreation = (
+  copiedResource: CopiedResource,
+  cache: ObjectCache,
+  target: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
+  const { ref } = copiedResource;
+  if (ref.namespace !== target.namespace) return problem(`${formatObjectRef(ref)} is not in the rollout's namespace.`);
+  const existing = getCachedObject(cache, ref);
+  if (existing === null) return ok([buildCreateCopiedResourceRequest(copiedResource, target, guard)]);
+  if (existing.metadata.deletionTimestamp !== undefined)
+    return problem(`${formatObjectRef(ref)} is still being deleted.`);
+  return isOwnedByThisRun(existing, guard) ? ok([]) : buildNotLockedError(ref);
+};
+
+/**
+ * Plans the creation of the canary's copies of policies, monitors and other objects that do not exist yet. Each copy
+ * gets labels or annotations that identify the workflow run and the rollout that own it.
+ */
+export const planCreationOfCanaryResourceCopies = (
+  cache: ObjectCache,
+  target: Target,
+  guard: FencingGuard,
+): PlannedRequests =>
+  combinePlannedRequests(
+    target.companions.map((resource) => planCopiedResourceCreation(resource, cache, target, guard)),
+  );
+
+/**
+ * Plans the deletion of the canary's copies of policies, monitors and other objects. A copy is deleted only if its
+ * metadata names this run as its owner. Any other copy causes an error, but only after the owned ones have been
+ * deleted.
+ */
+export const planDeletionOfCanaryResourceCopies = (
+  cache: ObjectCache,
+  target: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
+  const removals = target.companions.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));
+  const requests = removals.filter((removal) => removal.ok).flatMap(({ value }) => value);
+  const failure = removals.find((removal) => !removal.ok);
+  return failure === undefined || requests.length > 0 ? ok(requests) : failure;
+};
+
+export const getCopiedResourcesProgress = (
+  cache: ObjectCache,
+  target: Target,
+  stage: 'companions' | 'remove-companions',
+): StageProgress => {
+  const pendingCopy = target.companions.find(
+    ({ ref }) => (getCachedObject(cache, ref) === null) === (stage === 'companions'),
+  );
+  if (pendingCopy === undefined) return PROGRESS_DONE;
+  const desiredState = stage === 'companions' ? 'created' : 'removed';
+  return createPendingStageProgress(`${formatObjectRef(pendingCopy.ref)} to be ${desiredState}`);
+};

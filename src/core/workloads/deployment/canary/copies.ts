@@ -1,0 +1,290 @@
+// Builds the canary's copies of the policies and monitors that cover only stable.
+import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
+import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
+import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  toCacheKey,
+} from '../../../../base/kube/objects/objects.ts';
+import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../../base/kube/objects/tracking.ts';
+import type { CopiedKind } from '../../../../base/model/spec.ts';
+import type { CopiedResource, UnroutedTarget } from '../../../../base/model/target.ts';
+import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
+import { withPreviewPodNamesInPlaceOfCanary } from '../preview/pod.ts';
+import { isCreatedByThisRollout } from '../read/discovery.ts';
+import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
+import { withReleasedTemplate } from '../read/template.ts';
+import {
+  buildAttachedPolicyCopy,
+  buildCanaryPeerNetworkPolicyRef,
+  buildPolicyCopyRef,
+  type CoverageTargets,
+  computeCanaryMaxUnavailable,
+  isAttachedPolicyKind,
+  listPoliciesMissingCanaryPeer,
+  listPoliciesToCopy,
+} from './copied-policies.ts';
+import { MAX_COPIED_BYTES } from './copied-resources.ts';
+import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
+import { buildCanaryDestinationRuleSpec } from './destination-rules.ts';
+import { buildCanaryNetworkPolicySpec, buildCanaryPeerNetworkPolicySpec } from './network-policies.ts';
+
+export interface CopyPlan {
+  readonly companions: readonly CopiedResource[];
+  readonly findings: readonly Finding[];
+}
+
+const MAX_COPIES = 50;
+export const MAX_COPY_NAME_LENGTH = 253;
+
+type CopyTarget = UnroutedTarget;
+
+/**
+ * The inputs for copying stable's policies and monitors for the canary. `canary` is the user-owned canary Deployment,
+ * or null if the rollout creates one.
+ */
+export interface CopySources {
+  readonly cache: ObjectCache;
+  readonly request: WorkloadRequest;
+  readonly target: CopyTarget;
+  readonly stable: Deployment;
+  readonly canary: Deployment | null;
+  readonly service: KubeObject | null;
+}
+
+const collectLabelsAndServicesByVersion = ({ target, stable, canary, service }: CopySources): CoverageTargets => ({
+  namespace: target.namespace,
+  pods: {
+    stable: stable.labels,
+    canary: canary?.labels ?? buildCanaryPodLabels(withReleasedTemplate(stable, target).labels, target.relabel),
+  },
+  services:
+    service === null || target.canaryService === null
+      ? null
+      : { stable: service.metadata.labels ?? {}, canary: buildLabelsForCanaryObject(service) },
+  hosts:
+    target.service === null || target.canaryService === null
+      ? null
+      : { stable: target.service, canary: target.canaryService },
+});
+
+/**
+ * Builds the canary's copy of an object, with the original's labels and annotations. `content` holds the copy's other
+ * top-level fields, such as `spec`.
+ */
+export const buildCopiedResource = (ref: ObjectRef, original: KubeObject, content: UnknownRecord): CopiedResource => ({
+  ref,
+  body: toJson({
+    apiVersion: ref.apiVersion,
+    kind: ref.kind,
+    metadata: { labels: buildLabelsForCanaryObject(original), annotations: buildAnnotationsForCanaryObject(original) },
+    ...content,
+  }),
+});
+
+/** Returns the canary Deployment's selector, which matches the canary's pods and is known to match no others. */
+const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): UnknownRecord =>
+  toLabelSelectorJson(
+    canary?.selector ?? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel),
+  );
+
+/**
+ * Builds the pod selector for the canary's copies of NetworkPolicies. If the rollout runs a separate preview pod of the
+ * new version, the selector matches that pod too, because it needs the same traffic allowed.
+ */
+const buildNetworkPolicyPodSelector = (sources: CopySources): UnknownRecord => {
+  const previewPod = sources.target.preview?.own ?? null;
+  const selector = buildCanaryPodSelector(sources);
+  if (previewPod === null) return selector;
+  const listLabelValues = (key: string): readonly string[] => [
+    sources.target.relabel[key] ?? '',
+    previewPod.relabel[key] ?? '',
+  ];
+  return {
+    matchLabels: omitKeys(asRecord(selector['matchLabels']), new Set(Object.keys(previewPod.relabel))),
+    matchExpressions: [
+      ...asArray(selector['matchExpressions']),
+      ...Object.keys(previewPod.relabel).map((key) => ({ key, operator: 'In', values: listLabelValues(key) })),
+    ],
+  };
+};
+
+/** Builds the fields, other than metadata, of the canary's copy of one object. */
+const buildCopiedResourceFields = (
+  kind: CopiedKind,
+  object: KubeObject,
+  sources: CopySources,
+  targets: CoverageTargets,
+): UnknownRecord => {
+  const selector = buildCanaryPodSelector(sources);
+  if (!isAttachedPolicyKind(kind)) return { spec: buildCopiedResourceSpec(kind, object, sources, targets, selector) };
+  // The copied policy selects the canary by plain labels only, because Istio's workload selectors do not support
+  // `matchExpressions`.
+  const labels = { ...asStringMap(selector['matchLabels']), ...sources.target.relabel };
+  return buildAttachedPolicyCopy(object, targets, labels);
+};
+
+const buildCopiedResourceSpec = (
+  kind: CopiedKind,
+  object: KubeObject,
+  sources: CopySources,
+  targets: CoverageTargets,
+  selector: UnknownRecord,
+): UnknownRecord => {
+  const spec = asRecord(object['spec']);
+  switch (kind) {
+    case 'NetworkPolicy':
+      return buildCanaryNetworkPolicySpec(
+        object,
+        targets.pods,
+        buildNetworkPolicyPodSelector(sources),
+        targets.namespace,
+      );
+    case 'PodDisruptionBudget':
+      return {
+        ...omitKeys(spec, new Set(['minAvailable'])),
+        selector,
+        maxUnavailable: computeCanaryMaxUnavailable(spec, sources.stable.replicas),
+      };
+    case 'ServiceMonitor':
+    case 'VMServiceScrape':
+      // The canary's copy of the monitor selects on every label of the canary Service, because fewer labels could also
+      // match another Service.
+      return {
+        ...omitKeys(spec, new Set(['namespaceSelector'])),
+        selector: { matchLabels: targets.services?.canary ?? {} },
+      };
+    case 'PodMonitor':
+    case 'VMPodScrape':
+    case 'PodMonitoring':
+      return { ...omitKeys(spec, new Set(['namespaceSelector'])), selector };
+    case 'DestinationRule':
+      return targets.hosts === null
+        ? spec
+        : buildCanaryDestinationRuleSpec(object, targets.hosts, targets.pods, sources.target.relabel);
+    default:
+      return spec;
+  }
+};
+
+const buildCanaryPolicyCopiesOfKind = (
+  kind: CopiedKind,
+  sources: CopySources,
+  targets: CoverageTargets,
+): readonly CopiedResource[] => {
+  const { namespace } = targets;
+  const objects = getCachedList(sources.cache, createListRef(COPIED_RESOURCE_KINDS[kind], namespace));
+  const shouldCopy = ({ metadata }: KubeObject): boolean =>
+    !sources.request.left.includes(`${COPIED_RESOURCE_KINDS[kind].kind}/${metadata.name}`);
+  const copies = listPoliciesToCopy(kind, objects, targets)
+    .filter(shouldCopy)
+    .map((object) =>
+      buildCopiedResource(
+        buildPolicyCopyRef(kind, object, targets),
+        object,
+        buildCopiedResourceFields(kind, object, sources, targets),
+      ),
+    );
+  if (kind !== 'NetworkPolicy') return copies;
+  const selector = buildNetworkPolicyPodSelector(sources);
+  const peerPolicies = listPoliciesMissingCanaryPeer(objects, targets)
+    .filter(({ policy }) => shouldCopy(policy))
+    .map(({ policy, missing }) =>
+      buildCopiedResource(buildCanaryPeerNetworkPolicyRef(policy, namespace), policy, {
+        spec: buildCanaryPeerNetworkPolicySpec(policy, missing, targets.pods, selector, namespace),
+      }),
+    );
+  return [...copies, ...peerPolicies];
+};
+
+/**
+ * Returns the reference for a policy's copy that covers the preview pod. Its name is that of the canary's copy,
+ * prefixed with `preview-`.
+ */
+export const toPreviewPodPolicyRef = (ref: ObjectRef): ObjectRef => ({
+  ...ref,
+  name: truncateNameWithHash(`preview-${ref.name}`, MAX_COPY_NAME_LENGTH),
+});
+
+/**
+ * If the rollout runs a separate preview pod of the new version, copies the canary's authentication and TLS policies
+ * for that pod and its Service.
+ */
+const buildPreviewPolicyCopies = (
+  sources: CopySources,
+  canaryCopies: readonly CopiedResource[],
+): readonly CopiedResource[] => {
+  const previewPod = sources.target.preview?.own ?? null;
+  if (previewPod === null) return [];
+  const previewSources = { ...sources, target: withPreviewPodNamesInPlaceOfCanary(sources.target, previewPod) };
+  return sources.request.copy
+    .filter((kind) => isAttachedPolicyKind(kind) || kind === 'DestinationRule')
+    .flatMap((kind) =>
+      buildCanaryPolicyCopiesOfKind(kind, previewSources, collectLabelsAndServicesByVersion(previewSources)),
+    )
+    .filter(({ ref }) => canaryCopies.some((canaryCopy) => toCacheKey(canaryCopy.ref) === toCacheKey(ref)))
+    .map(({ ref, body }) => ({ ref: toPreviewPodPolicyRef(ref), body }));
+};
+
+const computeJsonByteSize = (copies: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(copies));
+
+export const canCopiedResourcesFitInSavedState = (copies: readonly CopiedResource[]): boolean =>
+  copies.length <= MAX_COPIES && computeJsonByteSize(copies) <= MAX_COPIED_BYTES;
+
+const checkCopiedResourcesFitInSavedState = (
+  copies: readonly CopiedResource[],
+  namespace: string,
+): readonly Finding[] => {
+  if (canCopiedResourcesFitInSavedState(copies)) return [];
+  const bytes = computeJsonByteSize(copies);
+  const message = `The canary needs ${copies.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MAX_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
+  const advice = 'Copy fewer kinds, or change the large policies to select the canary too.';
+  return [createFinding('copies-too-large', `namespace ${namespace}`, message, advice)];
+};
+
+/**
+ * A PodDisruptionBudget that allows no evictions is copied unchanged, and the user is warned that it blocks node
+ * drains.
+ */
+const checkPdbsAllowEviction = (copies: readonly CopiedResource[]): readonly Finding[] =>
+  copies
+    .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && hasZeroMaxUnavailable(body))
+    .map(({ ref }) =>
+      createFinding(
+        'pdb-blocks-eviction',
+        formatObjectRef(ref),
+        `${formatObjectRef(ref)}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`,
+      ),
+    );
+
+const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
+  ['0', '0%'].includes(String(asRecord(asRecord(body)['spec'])['maxUnavailable']));
+
+/**
+ * Builds copies of the policies and monitors that cover stable but not the canary, for the kinds in the `copy` input.
+ */
+export const buildCanaryPolicyCopies = (sources: CopySources): CopyPlan => {
+  const targets = collectLabelsAndServicesByVersion(sources);
+  const canaryCopies = sources.request.copy.flatMap((kind) => buildCanaryPolicyCopiesOfKind(kind, sources, targets));
+  const copies = [...canaryCopies, ...buildPreviewPolicyCopies(sources, canaryCopies)];
+  const sizeFindings = checkCopiedResourcesFitInSavedState(copies, targets.namespace);
+  if (sizeFindings.length > 0) return { companions: [], findings: sizeFindings };
+  return { companions: copies, findings: checkPdbsAllowEviction(copies) };
+};
+
+/** Finds existing objects that have the name of a planned copy and were not created by this rollout. */
+export const findCopyNameConflicts = (
+  { cache, request }: Pick<CopySources, 'cache' | 'request'>,
+  copies: readonly CopiedResource[],
+): readonly KubeObject[] =>
+  copies.flatMap(({ ref }) =>
+    getCachedList(cache, createListRef(ref, ref.namespace)).filter(
+      (object) => object.metadata.name === ref.name && !isCreatedByThisRollout(object, request),
+    ),
+  );

@@ -1,0 +1,48 @@
+// Adapts the copied policies of several canaries to each other. Each set was planned as if its canary were the only one.
+
+import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectCache } from '../../../../base/kube/objects/objects.ts';
+import { toCacheKey } from '../../../../base/kube/objects/objects.ts';
+import type { CopiedResource, Target } from '../../../../base/model/target.ts';
+import { asRecord } from '../../../../base/util/shape.ts';
+import { toJson } from '../read/shape.ts';
+import { withReleasedTemplate } from '../read/template.ts';
+import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
+import { buildCanaryNetworkPolicySpec } from './network-policies.ts';
+import { findVersionDeployment } from './version-objects.ts';
+
+export interface CanaryInGroup {
+  readonly target: Target;
+  /** The objects that pre-flight read for this canary. */
+  readonly cache: ObjectCache;
+}
+
+/** Adds another service's canary to a copied NetworkPolicy, wherever that service's stable is a peer. */
+const withCanaryAsPeer = (copy: CopiedResource, { target, cache }: CanaryInGroup): CopiedResource => {
+  const stable = findVersionDeployment(cache, target, 'stable');
+  if (copy.ref.kind !== 'NetworkPolicy' || stable === null) return copy;
+  const released = withReleasedTemplate(stable, target);
+  const pods = { stable: stable.labels, canary: buildCanaryPodLabels(released.labels, target.relabel) };
+  const selector = toLabelSelectorJson(buildCanaryDeploymentSelector(released, target.relabel));
+  const policy = asRecord(copy.body) as KubeObject;
+  const spec = {
+    ...buildCanaryNetworkPolicySpec(policy, pods, selector, target.namespace),
+    podSelector: asRecord(policy['spec'])['podSelector'],
+  };
+  return { ...copy, body: toJson({ ...policy, spec }) };
+};
+
+/** A policy that covers several services is copied for each canary, and the copies would have the same name. */
+const withUniqueName = (copy: CopiedResource, deployment: string, others: readonly CanaryInGroup[]): CopiedResource => {
+  const { ref } = copy;
+  const otherKeys = others.flatMap(({ target }) => target.companions.map((other) => toCacheKey(other.ref)));
+  if (!otherKeys.includes(toCacheKey(ref))) return copy;
+  return { ...copy, ref: { ...ref, name: truncateNameWithHash(`${ref.name}-${deployment}`, 63) } };
+};
+
+export const adaptCopiesToOtherCanaries = (target: Target, others: readonly CanaryInGroup[]): Target => ({
+  ...target,
+  companions: target.companions.map((copy) =>
+    withUniqueName(others.reduce(withCanaryAsPeer, copy), target.deployment, others),
+  ),
+});

@@ -1,0 +1,94 @@
+import type { PodSpec } from '../../../base/kube/objects/built-in.ts';
+import { getCachedObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { getPodSpec } from '../../../base/kube/objects/pods.ts';
+import type { PeakResources } from '../../../base/model/outcome.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { Target } from '../../../base/model/target.ts';
+import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
+import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
+import {
+  addResourceAmounts,
+  computePodResources,
+  maxResourceAmounts,
+  multiplyResourceAmounts,
+  type PodResources,
+  type ResourceAmounts,
+} from './read/pod-resources.ts';
+import { type Deployment, resolveMaxUnavailableAndSurge } from './read/shape.ts';
+
+/** The peak number of pods and resources that a rollout needs, including stable's. */
+export interface PeakDemand {
+  readonly pods: number;
+  readonly requests: ResourceAmounts;
+  /** The part of the peak that comes on top of the pods that are already running. */
+  readonly added: PodResources & { readonly pods: number };
+  /** The requests and limits of one pod of the new version. */
+  readonly pod: PodResources;
+}
+
+/**
+ * Returns the pod spec of the new version. The result of the dry run is preferred, because it includes defaults and
+ * injected containers.
+ */
+export const getCanaryPodSpec = (cache: ObjectCache, target: Target, stable: Deployment): Partial<PodSpec> => {
+  const sample = buildDryRunCanaryPodRequest(stable, target);
+  return getPodSpec(getCachedObject(cache, sample.ref) ?? sample.body);
+};
+
+/**
+ * Returns the canary's largest replica count. This is at least stable's size if the canary takes all traffic before
+ * stable is updated.
+ */
+export const computeMaxCanaryReplicas = ({ abilities, promoteAt, stableReplicas, steps }: Plan): number =>
+  Math.max(
+    abilities.allTraffic && promoteAt === 'all-traffic' ? stableReplicas : 0,
+    ...steps.map(({ canaryReplicas }) => canaryReplicas),
+  );
+
+const clampNegativeResourceAmounts = (amounts: ResourceAmounts): ResourceAmounts =>
+  new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount)]));
+
+/**
+ * Computes the rollout's peak pod count and resource requests. Adds up stable at its initial size, the largest canary,
+ * any preview pod and stable's `maxSurge`. Returns null if stable does not exist.
+ */
+export const computePeakPodsAndResources = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
+  const stable = findVersionDeployment(cache, plan.target, 'stable');
+  if (stable === null) return null;
+  const { surge } = resolveMaxUnavailableAndSurge({ ...stable, replicas: plan.stableReplicas });
+  const stablePod = computePodResources(
+    getPodSpec({ spec: listVersionPods(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
+  );
+  const pod = computePodResources(getCanaryPodSpec(cache, plan.target, stable));
+  const addedCanaryPods = Math.max(0, computeMaxCanaryReplicas(plan) - (plan.target.pair?.replicas ?? 0));
+  const previewPods = plan.target.preview?.own == null ? 0 : 1;
+  const addedPods = addedCanaryPods + previewPods + surge;
+  const computeAddedResources = (part: keyof PodResources): ResourceAmounts => {
+    const growth = clampNegativeResourceAmounts(
+      addResourceAmounts(pod[part], multiplyResourceAmounts(stablePod[part], -1)),
+    );
+    return addResourceAmounts(
+      multiplyResourceAmounts(pod[part], addedPods),
+      multiplyResourceAmounts(growth, plan.stableReplicas),
+    );
+  };
+  return {
+    pods: plan.stableReplicas + computeMaxCanaryReplicas(plan) + previewPods + surge,
+    requests: addResourceAmounts(
+      multiplyResourceAmounts(pod.requests, computeMaxCanaryReplicas(plan) + previewPods + surge),
+      multiplyResourceAmounts(maxResourceAmounts(stablePod.requests, pod.requests), plan.stableReplicas),
+    ),
+    added: { pods: addedPods, requests: computeAddedResources('requests'), limits: computeAddedResources('limits') },
+    pod,
+  };
+};
+
+/** Reports the rollout's peak demand as a pod count, CPU cores and bytes of memory. */
+export const summarizePeakDemand = (cache: ObjectCache, plan: Plan): PeakResources => {
+  const demand = computePeakPodsAndResources(cache, plan);
+  return {
+    pods: demand?.pods ?? 0,
+    cpu: demand?.requests.get('cpu') ?? null,
+    memory: demand?.requests.get('memory') ?? null,
+  };
+};

@@ -1,0 +1,273 @@
+// Reads the status of stable and of the canary, including the image digests that their pods are running.
+import { asBuiltInKind, type ContainerStatus } from '../../../base/kube/objects/built-in.ts';
+import { findStatusCondition } from '../../../base/kube/objects/conditions.ts';
+import { getPinnedImageId, isSameImageId } from '../../../base/kube/objects/image-id.ts';
+import {
+  createListRef,
+  getCachedList,
+  getCachedObject,
+  type KubeObject,
+  NODE,
+  type ObjectCache,
+  toCacheKey,
+} from '../../../base/kube/objects/objects.ts';
+import { getPodSpec, listContainerStatuses, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import type { ContainerImage } from '../../../base/model/plan.ts';
+import type { VersionStatus } from '../../../base/model/rollout.ts';
+import type { Target } from '../../../base/model/target.ts';
+import { asString, toCanonicalJson } from '../../../base/util/shape.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
+import {
+  findCurrentReplicaSet,
+  findVersionDeployment,
+  getServiceRef,
+  getVersionServiceName,
+  hasCachedPodList,
+  listCachedEndpointSlices,
+  listVersionPods,
+  listVersionReplicaSets,
+} from './canary/version-objects.ts';
+import { isPodNameGeneratedFrom, listPodNamePrefixes } from './pods.ts';
+import { getControllerUid } from './read/discovery.ts';
+import { describeWorstPodProblem } from './read/pod-problem.ts';
+import { buildRestartFingerprintsByPod } from './read/restarts.ts';
+import { getServiceSelector } from './read/selectors.ts';
+import {
+  asRecordArray,
+  type Deployment,
+  findDeploymentConditionMessage,
+  isDeploymentRolledOut,
+  toSanitizedLine,
+} from './read/shape.ts';
+import { hashPodTemplate, hashTemplateIgnoringRestarts, hasReleasedVersion } from './read/template.ts';
+
+interface RunningImage {
+  readonly id: string;
+  /** The CPU architecture, as in the node's label (`arm64`). Null if it is unknown. */
+  readonly platform: string | null;
+}
+
+const ARCH_LABEL = 'kubernetes.io/arch';
+
+const listCachedNodes = (cache: ObjectCache): readonly KubeObject[] => getCachedList(cache, createListRef(NODE, ''));
+
+/** Takes the architecture from the pod's `nodeSelector`, or else from its node's label if nodes were read. */
+const findPodArchitecture = (cache: ObjectCache, pod: KubeObject): string | null => {
+  const { nodeSelector, nodeName } = getPodSpec(pod);
+  const node = listCachedNodes(cache).find(({ metadata }) => metadata.name === nodeName);
+  return nodeSelector?.[ARCH_LABEL] ?? node?.metadata.labels?.[ARCH_LABEL] ?? null;
+};
+
+/**
+ * If the container's image is pinned by digest, that digest is returned, because the node may report the same image
+ * under another digest.
+ */
+const getRunningImageId = (pod: KubeObject, status: ContainerStatus): string => {
+  const reportedId = asString(status.imageID) ?? '';
+  const { containers = [], initContainers = [] } = getPodSpec(pod);
+  const container = [...containers, ...initContainers].find(({ name }) => name === status.name);
+  const pinnedDigest = reportedId === '' ? null : getPinnedImageId(container?.image ?? '');
+  return pinnedDigest ?? reportedId.replace(/^[a-z-]+:\/\//, '');
+};
+
+/**
+ * Lists all digests under which each node knows an image, if nodes were read. A container runtime treats builds that
+ * differ only in their attestations as one image, and may report the digest of either (`names` of `status.images`:
+ * kubelet v1.37.3, pkg/kubelet/nodestatus/setters.go).
+ */
+const listImageDigestAliasesPerNode = (cache: ObjectCache, id: string): readonly (readonly string[])[] =>
+  listCachedNodes(cache)
+    .flatMap((node) => asBuiltInKind('Node', node).status?.images ?? [])
+    .map(({ names }) => (names ?? []).filter((name) => name.includes('@')))
+    .filter((names) => names.some((name) => isSameImageId(name, id)));
+
+const listDigestAliases = (cache: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
+  listImageDigestAliasesPerNode(cache, id)
+    .flatMap((names) => names.filter((name) => !isSameImageId(name, id)))
+    .map((name) => ({ id: name, platform }));
+
+/**
+ * Lists the images of the released containers, in pods of the current template. Other containers, such as injected
+ * sidecars, may differ between stable and the canary for unrelated reasons.
+ */
+const listRunningImages = (cache: ObjectCache, target: Target, role: VersionRole): readonly RunningImage[] => {
+  const currentReplicaSetUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, role))?.metadata.uid ?? null;
+  const releasedContainers = new Set(target.images.map(({ container }) => container));
+  return listVersionPods(cache, target, role)
+    .filter((pod) => pod.metadata.deletionTimestamp === undefined && getControllerUid(pod) === currentReplicaSetUid)
+    .flatMap((pod) => {
+      const platform = findPodArchitecture(cache, pod);
+      return listContainerStatuses(pod)
+        .filter((status) => releasedContainers.has(status.name))
+        .map((status) => ({ id: getRunningImageId(pod, status), platform }));
+    })
+    .filter(({ id }) => id !== '');
+};
+
+/**
+ * Collects the image IDs that a version's pods run, and their CPU architectures. The canary's list also has every other
+ * digest under which a node knows the same image. Stable's IDs then match it even if their node reports another digest.
+ */
+const summarizeRunningImages = (
+  cache: ObjectCache,
+  target: Target,
+  role: VersionRole,
+): Pick<VersionStatus, 'imageIds' | 'platforms' | 'aliases'> => {
+  const runningImages = listRunningImages(cache, target, role);
+  const comparableImages =
+    role === 'stable'
+      ? runningImages
+      : [...runningImages, ...runningImages.flatMap((image) => listDigestAliases(cache, image))];
+  const imagesWithPlatform: { id: string; platform: string }[] = [];
+  for (const { id, platform } of comparableImages) {
+    if (platform !== null) imagesWithPlatform.push({ id, platform });
+  }
+  const platforms = [...new Map(imagesWithPlatform.map((image) => [toCanonicalJson(image), image])).entries()].sort(
+    ([a], [b]) => (a < b ? -1 : 1),
+  );
+  const digestGroups = [...new Set(runningImages.map(({ id }) => id))].flatMap((id) =>
+    listImageDigestAliasesPerNode(cache, id),
+  );
+  const aliases = [...new Map(digestGroups.filter((ids) => ids.length > 1).map((ids) => [ids.join(), ids])).values()];
+  return {
+    ...(aliases.length > 0 && { aliases }),
+    imageIds: [...new Set(comparableImages.map(({ id }) => id))].sort(),
+    ...(platforms.length === 0 ? {} : { platforms: platforms.map(([, image]) => image) }),
+  };
+};
+
+interface Endpoint {
+  /** Identifies the pod, so that it is counted once. A dual-stack pod has one endpoint for each IP family. */
+  readonly id: string;
+  readonly pod: { readonly uid: string; readonly name: string };
+}
+
+/** Pods that have none of the Service's ports are in an EndpointSlice without ports, and get no traffic. */
+const endpointSliceHasPorts = ({ ports }: KubeObject): boolean =>
+  ports === undefined || asRecordArray(ports).length > 0;
+
+const listReadyEndpoints = (slices: readonly KubeObject[]): readonly Endpoint[] =>
+  (slices.some(endpointSliceHasPorts) ? slices.filter(endpointSliceHasPorts) : slices)
+    .flatMap((slice) => listObjectItems(asBuiltInKind('EndpointSlice', slice).endpoints))
+    // The EndpointSlice API defines an endpoint without a `ready` condition as ready.
+    .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
+    .map(({ targetRef, addresses }) => {
+      const { uid = '', name = '' } = targetRef ?? {};
+      return { id: uid || (addresses?.[0] ?? ''), pod: { uid, name } };
+    });
+
+const isServiceSwitchedToCanary = (cache: ObjectCache, target: Target): boolean => {
+  const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
+  const selector = service && getServiceSelector(service);
+  return (
+    target.selectors !== undefined &&
+    toCanonicalJson(selector?.matchLabels ?? {}) === toCanonicalJson(target.selectors.canary)
+  );
+};
+
+/**
+ * Counts a version's ready pods in its EndpointSlices. Returns null if there is no Service, or if the slices were not
+ * read. A deleted Service counts as 0, because its slices linger until garbage collection but get no traffic.
+ */
+const countReadyEndpoints = (cache: ObjectCache, target: Target, role: VersionRole): number | null => {
+  const service = getVersionServiceName(target, role);
+  if (service !== null && cache.objects.get(toCacheKey(getServiceRef(target, service))) === null) return 0;
+  // While stable's Service is switched to the canary's pods, its endpoints are not stable's. Stable's ready pods are
+  // counted instead, because they become the endpoints when the Service is switched back.
+  if (role === 'stable' && isServiceSwitchedToCanary(cache, target))
+    return findVersionDeployment(cache, target, role)?.status.ready ?? 0;
+  const slices = service === null ? null : listCachedEndpointSlices(cache, target, service);
+  if (slices === null) return null;
+  const endpoints = listReadyEndpoints(slices);
+  const isShared = target.canaryService === null || (role === 'stable' && target.subsets !== undefined);
+  if (!isShared) return new Set(endpoints.map(({ id }) => id)).size;
+  const podUids = new Set(listVersionPods(cache, target, role).map(({ metadata }) => metadata.uid ?? '-'));
+  const otherVersionPodUids = new Set(
+    listVersionPods(cache, target, role === 'stable' ? 'canary' : 'stable').map(({ metadata }) => metadata.uid ?? '-'),
+  );
+  const namePrefixes = listPodNamePrefixes(cache, target, role);
+  const versionEndpoints = endpoints.filter(
+    ({ pod }) =>
+      podUids.has(pod.uid) ||
+      (!otherVersionPodUids.has(pod.uid) && namePrefixes.some((prefix) => isPodNameGeneratedFrom(pod.name, prefix))),
+  );
+  return new Set(versionEndpoints.map(({ id }) => id)).size;
+};
+
+/**
+ * Describes an evicted pod of a Deployment that has no ready pods left. A node drain or a preemption is not the
+ * version's fault. See https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
+ */
+const describeEvictedPod = ({ status, replicas }: Deployment, pods: readonly KubeObject[]): string | null => {
+  if (status.ready > 0 || replicas === 0) return null;
+  const disruptions = pods.map((pod) => ({ pod, condition: findStatusCondition(pod['status'], 'DisruptionTarget') }));
+  const eviction = disruptions.find(({ condition }) => condition?.['status'] === 'True');
+  if (eviction === undefined) return null;
+  const reason = asString(eviction.condition?.['reason']) ?? 'no reason given';
+  return toSanitizedLine(`pod ${eviction.pod.metadata.name} was evicted (${reason})`);
+};
+
+/**
+ * Describes why some of the Deployment's pods are missing or not ready. Returns null if all are ready, or if no cause
+ * is known.
+ */
+const describeDeploymentProblem = (deployment: Deployment, pods: readonly KubeObject[]): string | null => {
+  const { status } = deployment;
+  // A quota, an admission webhook or a missing ServiceAccount prevents pod creation, so only the Deployment's condition
+  // shows the cause.
+  const failure = findDeploymentConditionMessage(status, 'ReplicaFailure', 'True');
+  if (failure !== null) return toSanitizedLine(`pods cannot be created: ${failure}`);
+  if (isDeploymentRolledOut(deployment)) return null;
+  const deadlineMessage = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
+  const podProblems = [describeEvictedPod(deployment, pods), describeWorstPodProblem(pods)]
+    .filter((text) => text !== null)
+    .join('; ');
+  if (podProblems !== '') return podProblems;
+  if (deadlineMessage !== null) return toSanitizedLine(deadlineMessage);
+  const { deletionTimestamp } = deployment.object.metadata;
+  return deletionTimestamp === undefined ? null : `Deployment ${deployment.name} is being deleted`;
+};
+
+const listContainerImages = (deployment: Deployment): readonly ContainerImage[] =>
+  deployment.containers.map(({ name, image }) => ({ container: name, image }));
+
+/**
+ * True if the user-owned canary Deployment runs a version other than the released one. Its pods then do not count as
+ * canary pods.
+ */
+const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: VersionRole): boolean =>
+  role === 'canary' && target.pair !== null && !hasReleasedVersion(deployment, target);
+
+/**
+ * Returns the current status of stable or the canary, or null if its Deployment does not exist. Image IDs, container
+ * restarts (`lives`) and pod problems are available only if pods were read.
+ */
+export const readVersionStatus = (cache: ObjectCache, target: Target, role: VersionRole): VersionStatus | null => {
+  const deployment = findVersionDeployment(cache, target, role);
+  if (deployment === null) return null;
+  const [template, version] = [hashPodTemplate(deployment.template), hashTemplateIgnoringRestarts(deployment.template)];
+  return {
+    uid: deployment.uid,
+    replicas: deployment.replicas,
+    // `readyReplicas` is used even if the Deployment's status is from an older generation. After a scale-up it is still
+    // valid, because scaling up removes no ready pod.
+    ready: isCanaryOnOtherVersion(deployment, target, role) ? 0 : deployment.status.ready,
+    endpoints: countReadyEndpoints(cache, target, role),
+    rolledOut: isDeploymentRolledOut(deployment),
+    template,
+    ...(version !== template && { version }),
+    ...(role === 'stable' && hasReleasedVersion(deployment, target) && { isReleased: true }),
+    images: listContainerImages(deployment),
+    ...summarizeRunningImages(cache, target, role),
+    problem: describeDeploymentProblem(deployment, listVersionPods(cache, target, role)),
+    lives: hasCachedPodList(cache, target) ? buildRestartFingerprintsByPod(listVersionPods(cache, target, role)) : null,
+  };
+};
+
+export const observeStableAndCanary = (
+  cache: ObjectCache,
+  target: Target,
+): Readonly<Record<VersionRole, VersionStatus | null>> => ({
+  stable: readVersionStatus(cache, target, 'stable'),
+  canary: readVersionStatus(cache, target, 'canary'),
+});

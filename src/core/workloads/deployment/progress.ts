@@ -1,0 +1,194 @@
+import { formatObjectRef, type ObjectCache, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
+import type { StageProgress, VersionStatus, WorkloadStage } from '../../../base/model/rollout.ts';
+import type { Target } from '../../../base/model/target.ts';
+import { assertNever, type VersionRole } from '../../../base/util/units.ts';
+import { createPendingStageProgress, PROGRESS_DONE } from '../requests.ts';
+import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
+import {
+  findVersionDeployment,
+  getDeploymentRef,
+  getServiceRef,
+  getVersionServiceName,
+  listVersionPods,
+} from './canary/version-objects.ts';
+import { readVersionStatus } from './observe.ts';
+import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
+import { getPreviewPodReadinessProgress } from './preview/pod.ts';
+import { type Deployment, findDeploymentConditionMessage, toSanitizedPodError } from './read/shape.ts';
+import { hasReleasedVersion } from './read/template.ts';
+import { getAutoscalerOverrideProgress } from './scaling.ts';
+
+/** Returns whether the object exists, or null if it was not read. */
+const isObjectPresent = (cache: ObjectCache, ref: ObjectRef): boolean | null => {
+  const object = cache.objects.get(toCacheKey(ref));
+  return object === undefined ? null : object !== null;
+};
+
+const getDeletionProgress = (cache: ObjectCache, ref: ObjectRef, detail: string): StageProgress =>
+  isObjectPresent(cache, ref) === false
+    ? PROGRESS_DONE
+    : createPendingStageProgress(`${formatObjectRef(ref)} to be deleted${detail}`);
+
+const formatPodProblemSuffix = (versionStatus: VersionStatus): string =>
+  versionStatus.problem === null ? '' : `: ${versionStatus.problem}`;
+
+const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: VersionStatus): string | null => {
+  const { status } = deployment;
+  if (!status.observed) return null;
+  const message = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
+  return message === null ? null : toSanitizedPodError(versionStatus.problem ?? message);
+};
+
+/**
+ * Describes the condition that is still unmet before the desired number of pods can take traffic. Returns null if they
+ * all can.
+ */
+const describeMissingReadyPods = (
+  target: Target,
+  version: VersionRole,
+  status: VersionStatus,
+  deployment: Deployment,
+  desiredPods: number,
+): string | null => {
+  const { ready, available, observed } = deployment.status;
+  if (ready < desiredPods) return `${ready} of ${desiredPods} pods ready${formatPodProblemSuffix(status)}`;
+  if (available < desiredPods) return `${available} of ${desiredPods} pods ready for minReadySeconds`;
+  if (!observed) return `the Deployment controller to observe ${deployment.name}`;
+  if (status.endpoints !== null && status.endpoints < desiredPods) {
+    return `${status.endpoints} of ${desiredPods} pods in the endpoints of Service ${getVersionServiceName(target, version) ?? ''}`;
+  }
+  return null;
+};
+
+/**
+ * Describes the condition that is still unmet before the user-owned canary Deployment runs only the new version.
+ * Returns null if it does.
+ */
+const describePendingCanaryUpdate = (deployment: Deployment, target: Target, replicas: number): string | null => {
+  const { status } = deployment;
+  if (!hasReleasedVersion(deployment, target))
+    return `the new image in ${formatObjectRef(getDeploymentRef(target, 'canary'))}`;
+  if (!status.observed) return `the Deployment controller to observe ${deployment.name}`;
+  if (replicas === 0 && status.replicas > 0) return `${status.replicas} pods of the previous version to terminate`;
+  return status.updated < deployment.replicas
+    ? `${status.updated} of ${deployment.replicas} pods on the new image`
+    : describeRemainingOldPods(deployment);
+};
+
+const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: number): StageProgress => {
+  const deployment = findVersionDeployment(cache, target, 'canary');
+  const versionStatus = readVersionStatus(cache, target, 'canary');
+  if (deployment === null || versionStatus === null)
+    return createPendingStageProgress(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
+  const pendingUpdate = target.pair === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
+  const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
+  if (waitingFor === null && deployment.replicas >= replicas) return PROGRESS_DONE;
+  const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'));
+  if (startFailure !== null)
+    return {
+      kind: 'failed',
+      code: 'canary-not-ready',
+      reason: `The canary cannot start: ${toSanitizedPodError(startFailure)}`,
+    };
+  const deadlineFailure = describeProgressDeadlineFailure(deployment, versionStatus);
+  if (deadlineFailure !== null) {
+    const reason = `The canary has ${versionStatus.ready} of ${replicas} pods ready after progressDeadlineSeconds: ${deadlineFailure}`;
+    return { kind: 'failed', code: 'canary-not-ready', reason };
+  }
+  return createPendingStageProgress(
+    waitingFor ?? `${formatObjectRef(getDeploymentRef(target, 'canary'))} to be scaled to ${replicas}`,
+  );
+};
+
+const describeRemainingOldPods = ({ status }: Deployment): string | null =>
+  status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to terminate` : null;
+
+/**
+ * Reports the progress of stable's rolling update. `desiredVersion` is `released` for the update to the new version,
+ * and `other` for a revert to the old one.
+ */
+const getStableUpdateProgress = (
+  cache: ObjectCache,
+  target: Target,
+  desiredVersion: 'released' | 'other',
+): StageProgress => {
+  const ref = getDeploymentRef(target, 'stable');
+  const deployment = findVersionDeployment(cache, target, 'stable');
+  const versionStatus = readVersionStatus(cache, target, 'stable');
+  if (deployment === null || versionStatus === null) {
+    return { kind: 'failed', code: 'promote-failed', reason: `${formatObjectRef(ref)} no longer exists.` };
+  }
+  if (hasReleasedVersion(deployment, target) !== (desiredVersion === 'released')) {
+    return createPendingStageProgress(
+      `the ${desiredVersion === 'released' ? 'new' : 'old'} ${target.template === null ? 'image' : 'pod template'} in ${formatObjectRef(ref)}`,
+    );
+  }
+  const { status, replicas } = deployment;
+  if (!status.observed) return createPendingStageProgress(`the Deployment controller to observe ${deployment.name}`);
+  const pendingUpdate =
+    status.updated < replicas
+      ? `${status.updated} of ${replicas} pods updated${formatPodProblemSuffix(versionStatus)}`
+      : describeRemainingOldPods(deployment);
+  const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'stable', versionStatus, deployment, replicas);
+  if (waitingFor === null) return PROGRESS_DONE;
+  const deadlineFailure = describeProgressDeadlineFailure(deployment, versionStatus);
+  if (deadlineFailure !== null) {
+    const reason = `Stable has ${status.updated} of ${replicas} pods updated and ${status.ready} ready after progressDeadlineSeconds: ${deadlineFailure}`;
+    return { kind: 'failed', code: 'promote-failed', reason };
+  }
+  return createPendingStageProgress(
+    deployment.paused ? `${formatObjectRef(ref)} to be resumed: it is paused` : waitingFor,
+  );
+};
+
+/**
+ * Returns the progress of one stage of the rollout, such as scaling the canary, from the cached objects. A pending
+ * result names the unmet condition, with pod counts and the most serious pod problem.
+ */
+export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
+  switch (stage.kind) {
+    case 'canary-service': {
+      if (target.canaryService === null) return PROGRESS_DONE;
+      const ref = getServiceRef(target, target.canaryService);
+      return isObjectPresent(cache, ref) === true
+        ? PROGRESS_DONE
+        : createPendingStageProgress(`${formatObjectRef(ref)} to be created`);
+    }
+    case 'canary':
+      return getCanaryScalingProgress(cache, target, stage.replicas);
+    case 'update-stable':
+      return getStableUpdateProgress(cache, target, 'released');
+    case 'revert-stable':
+      return getStableUpdateProgress(cache, target, 'other');
+    case 'remove-canary': {
+      const remainingPods = findVersionDeployment(cache, target, 'canary')?.status.replicas ?? 0;
+      return getDeletionProgress(
+        cache,
+        getDeploymentRef(target, 'canary'),
+        remainingPods === 0 ? '' : ` (${remainingPods} pods left)`,
+      );
+    }
+    case 'give-back':
+      return getCanaryRestoreProgress(cache, target, stage.images);
+    case 'companions':
+    case 'remove-companions':
+      return getCopiedResourcesProgress(cache, target, stage.kind);
+    case 'preview':
+      return getPreviewPodReadinessProgress(cache, target);
+    case 'hold-autoscaler':
+    case 'release-autoscaler':
+      return getAutoscalerOverrideProgress(cache, target, stage.kind);
+    case 'remove-service':
+      return target.canaryService === null
+        ? PROGRESS_DONE
+        : getDeletionProgress(cache, getServiceRef(target, target.canaryService), '');
+    case 'raise-autoscaler':
+    case 'remove-preview':
+    case 'pin':
+    case 'withdraw':
+      return PROGRESS_DONE;
+    default:
+      return assertNever(stage);
+  }
+};

@@ -1,0 +1,111 @@
+import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
+import { createRolloutFencingTokens } from '../../../../base/kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/objects/managed.ts';
+import {
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  findControllerOwnerRef,
+  getCachedList,
+  getCachedObject,
+  HORIZONTAL_POD_AUTOSCALER,
+  type KubeObject,
+  type ListRef,
+  type ObjectCache,
+  POD,
+  REPLICA_SET,
+  type ReadRef,
+  type ResourceKind,
+  SCALED_OBJECT,
+  SERVICE,
+} from '../../../../base/kube/objects/objects.ts';
+import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
+import { buildCanaryDeploymentName } from './labels.ts';
+import { type Deployment, parseDeployment } from './shape.ts';
+
+/** The objects in the namespace from which pre-flight finds stable, its Service and its autoscalers. */
+export interface Discovery {
+  readonly request: WorkloadRequest;
+  readonly stable: Deployment | null;
+  readonly canaryDeployment: string;
+  readonly deployments: readonly Deployment[];
+  readonly services: readonly KubeObject[];
+  readonly replicaSets: readonly KubeObject[];
+  readonly pods: readonly KubeObject[];
+  readonly autoscalers: readonly KubeObject[];
+  readonly scaledObjects: readonly KubeObject[];
+}
+
+const buildNamespaceListRef = (type: ResourceKind, request: WorkloadRequest): ListRef =>
+  createListRef(type, request.namespace);
+const DISCOVERED_KINDS = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT] as const;
+
+export const listNamespaceReadsForPreflight = (request: WorkloadRequest): readonly ReadRef[] => [
+  createObjectRef(DEPLOYMENT, request.namespace, request.deployment),
+  ...DISCOVERED_KINDS.map((type) => buildNamespaceListRef(type, request)),
+  ...request.copy.map((kind) => buildNamespaceListRef(COPIED_RESOURCE_KINDS[kind], request)),
+];
+
+export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
+  const listCached = (type: ResourceKind): readonly KubeObject[] =>
+    getCachedList(cache, buildNamespaceListRef(type, request));
+  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, request.namespace, request.deployment));
+  return {
+    request,
+    stable: stable === null ? null : parseDeployment(stable),
+    canaryDeployment: request.canaryDeployment ?? buildCanaryDeploymentName(request.deployment),
+    deployments: listCached(DEPLOYMENT).map(parseDeployment),
+    services: listCached(SERVICE),
+    replicaSets: listCached(REPLICA_SET),
+    pods: listCached(POD),
+    autoscalers: listCached(HORIZONTAL_POD_AUTOSCALER),
+    scaledObjects: listCached(SCALED_OBJECT),
+  };
+};
+
+/**
+ * True if this rollout created the object, which can be the case when a rollout is resumed. An object left by another
+ * rollout does not count.
+ */
+export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
+  const { wayBack } = createRolloutFencingTokens(request.namespace, request.deployment, '', request.rolloutId);
+  const { labels, annotations } = object.metadata;
+  return (
+    labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
+    (labels[wayBack.key] ?? annotations?.[wayBack.key]) === wayBack.value
+  );
+};
+
+/** Returns the UID of the object's controlling owner, or null if it has none. */
+export const getControllerUid = (object: KubeObject): string | null => findControllerOwnerRef(object)?.uid ?? null;
+
+export const listOwnedReplicaSets = (
+  deployment: Deployment,
+  replicaSets: readonly KubeObject[],
+): readonly KubeObject[] =>
+  replicaSets.filter((replicaSet) => deployment.uid !== '' && getControllerUid(replicaSet) === deployment.uid);
+
+/** Lists the pods that belong to a Deployment's ReplicaSets. */
+export const listDeploymentPods = (
+  deployment: Deployment,
+  replicaSets: readonly KubeObject[],
+  pods: readonly KubeObject[],
+): readonly KubeObject[] => {
+  const replicaSetUids = new Set(
+    listOwnedReplicaSets(deployment, replicaSets).map(({ metadata }) => metadata.uid ?? ''),
+  );
+  return pods.filter((pod) => replicaSetUids.has(getControllerUid(pod) ?? '-'));
+};
+
+/**
+ * True if the pod is terminating, or will be garbage-collected because its ReplicaSet or Deployment is gone. A release
+ * that has just ended leaves such canary pods, and they have the same labels as the next canary's.
+ */
+export const isPodBeingDeleted = (pod: KubeObject, { deployments, replicaSets }: Discovery): boolean => {
+  if (pod.metadata.deletionTimestamp !== undefined) return true;
+  const owner = findControllerOwnerRef(pod);
+  if (owner?.kind !== 'ReplicaSet') return false;
+  const replicaSet = replicaSets.find(({ metadata }) => metadata.uid === owner.uid);
+  const deploymentUid = replicaSet === undefined ? null : getControllerUid(replicaSet);
+  return replicaSet === undefined || (deploymentUid !== null && !deployments.some(({ uid }) => uid === deploymentUid));
+};

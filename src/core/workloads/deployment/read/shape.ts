@@ -1,0 +1,174 @@
+// Reads a Deployment into the fields that a rollout needs.
+
+import { asBuiltInKind, type BuiltIn } from '../../../../base/kube/objects/built-in.ts';
+import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { MAX_POD_ERROR_LENGTH } from '../../../../base/kube/objects/pod-start.ts';
+import { listObjectItems } from '../../../../base/kube/objects/pods.ts';
+import { asStringMap, type LabelSelector, parseKubeLabelSelector } from '../../../../base/kube/objects/selecting.ts';
+import { asArray, asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
+import type { Json } from '../../../../base/util/units.ts';
+
+/** Reads a value as an array of records. An element that is not an object becomes an empty record. */
+export const asRecordArray = (value: unknown): readonly UnknownRecord[] => asArray(value).map(asRecord);
+
+export { asStringMap, type LabelSelector, parseKubeLabelSelector };
+
+/** Converts a value to JSON, and drops properties that are `undefined`. */
+export const toJson = (value: unknown): Json => {
+  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
+  if (Array.isArray(value)) return value.map(toJson);
+  if (!isRecord(value)) return null;
+  const definedEntries = Object.entries(value).filter(([, member]) => member !== undefined);
+  return Object.fromEntries(definedEntries.map(([name, member]) => [name, toJson(member)]));
+};
+
+export const omitKeys = (value: UnknownRecord, names: ReadonlySet<string>): UnknownRecord =>
+  Object.fromEntries(Object.entries(value).filter(([name]) => !names.has(name)));
+
+/**
+ * Turns untrusted text into one line of at most 300 characters, without control or format characters. The result is not
+ * escaped.
+ */
+export const toSanitizedLine = (untrustedText: string): string => sanitizeLine(untrustedText, 300);
+
+/** A pod's error may be longer, because containerd repeats the image name several times before it gives the cause. */
+export const toSanitizedPodError = (untrustedText: string): string => sanitizeLine(untrustedText, MAX_POD_ERROR_LENGTH);
+
+const sanitizeLine = (untrustedText: string, maxLength: number): string => {
+  const characters = [...untrustedText.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim()];
+  return characters.length <= maxLength ? characters.join('') : `${characters.slice(0, maxLength - 1).join('')}…`;
+};
+
+export interface ContainerEntry {
+  readonly name: string;
+  readonly image: string;
+  /** The field of the pod spec in which the container is listed, at position `index`. */
+  readonly list: 'containers' | 'initContainers';
+  readonly index: number;
+}
+
+/**
+ * The fields of a Deployment that a rollout uses. Counts that the API server omits are 0, and `replicas` defaults to 1.
+ */
+export interface Deployment {
+  readonly object: KubeObject;
+  readonly name: string;
+  readonly uid: string;
+  readonly replicas: number;
+  readonly paused: boolean;
+  readonly selector: LabelSelector;
+  readonly template: UnknownRecord;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly containers: readonly ContainerEntry[];
+  readonly strategy: NonNullable<NonNullable<BuiltIn<'Deployment'>['spec']>['strategy']>;
+  readonly status: DeploymentStatus;
+}
+
+export interface DeploymentStatus {
+  /** True if the Deployment controller has observed the current generation, so the status counts are up to date. */
+  readonly observed: boolean;
+  /** The number of pods that are not terminating, across all pod templates. */
+  readonly replicas: number;
+  /** The number of pods that have the current pod template. */
+  readonly updated: number;
+  readonly ready: number;
+  /** The number of pods that have been ready for at least `minReadySeconds`. */
+  readonly available: number;
+  readonly conditions: NonNullable<NonNullable<BuiltIn<'Deployment'>['status']>['conditions']>;
+}
+
+/** Lists the containers in template order, followed by the init containers. Names are unique across both lists. */
+export const listPodSpecContainers = (podSpec: UnknownRecord): readonly ContainerEntry[] =>
+  (['containers', 'initContainers'] as const).flatMap((list) =>
+    asRecordArray(podSpec[list]).map((container, index) => ({
+      name: asString(container['name']) ?? '',
+      image: asString(container['image']) ?? '',
+      list,
+      index,
+    })),
+  );
+
+const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
+  const { status } = asBuiltInKind('Deployment', object);
+  return {
+    observed: (asCount(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
+    replicas: asCount(status?.replicas) ?? 0,
+    updated: asCount(status?.updatedReplicas) ?? 0,
+    ready: asCount(status?.readyReplicas) ?? 0,
+    available: asCount(status?.availableReplicas) ?? 0,
+    conditions: listObjectItems(status?.conditions),
+  };
+};
+
+/**
+ * Reads a Deployment into the fields that a rollout uses. ReplicaSets and Argo Rollouts share these fields and are
+ * accepted too. Each count is therefore validated, instead of being assumed to follow the Deployment schema.
+ */
+export const parseDeployment = (object: KubeObject): Deployment => {
+  const { spec } = asBuiltInKind('Deployment', object);
+  const template = asRecord(spec?.template);
+  return {
+    object,
+    name: object.metadata.name,
+    uid: object.metadata.uid ?? '',
+    replicas: asCount(spec?.replicas) ?? 1,
+    paused: spec?.paused === true,
+    selector: parseKubeLabelSelector(spec?.selector),
+    template,
+    labels: asStringMap(asRecord(template['metadata'])['labels']),
+    containers: listPodSpecContainers(asRecord(template['spec'])),
+    strategy: spec?.strategy ?? {},
+    status: readDeploymentStatus(object),
+  };
+};
+
+/**
+ * Returns the message of the Deployment condition with this type and status, and this reason if one is given. Returns
+ * null if there is no such condition.
+ */
+export const findDeploymentConditionMessage = (
+  status: DeploymentStatus,
+  type: string,
+  value: 'True' | 'False',
+  reason: string | null = null,
+): string | null => {
+  const condition = status.conditions.find((candidate) => candidate.type === type && candidate.status === value);
+  if (condition === undefined || (reason !== null && condition.reason !== reason)) return null;
+  return asString(condition.message) ?? asString(condition.reason) ?? '';
+};
+
+/**
+ * True if every pod has the current template and is ready and available. Old pods may remain only if they are
+ * terminating.
+ */
+export const isDeploymentRolledOut = ({ replicas, status }: Deployment): boolean =>
+  status.observed &&
+  status.updated === replicas &&
+  status.replicas === replicas &&
+  status.ready === replicas &&
+  status.available === replicas;
+
+const resolveIntOrPercent = (value: unknown, total: number, round: (value: number) => number): number => {
+  const intOrPercent = value ?? '25%';
+  if (typeof intOrPercent === 'number') return intOrPercent;
+  const [, percent] = /^(\d+)%$/.exec(String(intOrPercent)) ?? [];
+  return percent === undefined ? total : round((Number(percent) / 100) * total);
+};
+
+export const usesRecreateStrategy = ({ strategy }: Pick<Deployment, 'strategy'>): boolean =>
+  strategy.type === 'Recreate';
+
+/**
+ * Computes how many pods a Deployment's update may remove and add at once. As in the Deployment controller's
+ * `ResolveFenceposts`, one pod may be unavailable if both values round to zero.
+ */
+export const resolveMaxUnavailableAndSurge = (
+  deployment: Pick<Deployment, 'strategy' | 'replicas'>,
+): { readonly unavailable: number; readonly surge: number } => {
+  const { strategy, replicas } = deployment;
+  if (usesRecreateStrategy(deployment)) return { unavailable: replicas, surge: 0 };
+
+  const unavailable = resolveIntOrPercent(strategy.rollingUpdate?.maxUnavailable, replicas, Math.floor);
+  const surge = resolveIntOrPercent(strategy.rollingUpdate?.maxSurge, replicas, Math.ceil);
+  return { unavailable: unavailable === 0 && surge === 0 ? 1 : unavailable, surge };
+};

@@ -1,0 +1,200 @@
+// Determines the Deployment, Services, labels and autoscaler that a rollout acts on, from its inputs and the objects in
+// the namespace.
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { containersRunImages } from '../../../base/kube/objects/pair.ts';
+import type { Labels } from '../../../base/kube/objects/selecting.ts';
+import type { UnroutedTarget } from '../../../base/model/target.ts';
+import type { Workload, WorkloadRequest } from '../../../base/ports/workload.ts';
+import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';
+import {
+  buildCanaryLabelsOverlapSelectorFinding,
+  buildSelectorFieldForBothVersions,
+  checkCanarySelectorOverlap,
+  chooseCanaryLabelChanges,
+} from './choose-labels.ts';
+import { planStableAutoscaling } from './find-autoscaler.ts';
+import { findStableService } from './find-service.ts';
+import { adoptExistingCanaryDeployment } from './pair/pair.ts';
+import { buildPreviewPodNamesAndLabels, checkPreviewPodConflicts } from './preview/pod.ts';
+import { type Discovery, isCreatedByThisRollout, readNamespaceObjectsFromCache } from './read/discovery.ts';
+import { buildCanaryServiceName } from './read/labels.ts';
+import { matchesLabelSelector } from './read/selectors.ts';
+import { type Deployment, isDeploymentRolledOut } from './read/shape.ts';
+import { arePodTemplatesEqual } from './read/template.ts';
+import { checkSharedServiceAndFindIstioSubsets } from './shared-service.ts';
+import { buildDeploymentMissingFinding, checkStableHealth, checkStableOwnership } from './validate-stable.ts';
+import { assignImagesToContainers } from './version/images.ts';
+import { resolveManifestTemplate } from './version/manifest.ts';
+import { checkRemovedPortsAndFields } from './version/removed-fields.ts';
+import { checkDistinguishingLabelsUnchanged, resolveReleasedVersion } from './version/version.ts';
+
+/**
+ * Stops `allow` from waiving the HPA findings if the HPA would count the canary's pods with `route: replicas`.
+ *
+ * The HPA controller counts every ready pod that stable's selector matches (kubernetes,
+ * pkg/controller/podautoscaler/replica_calculator.go). If that includes the canary's pods, the HPA scales stable up.
+ * The canary then grows too, to keep its weight, and a metric such as memory drives both to the maximum. Only holding
+ * the HPA's `minReplicas` and `maxReplicas` at stable's size prevents that.
+ */
+const makeHpaFindingsUnwaivable = (
+  discovery: Discovery,
+  stable: Deployment,
+  relabel: Labels | null,
+  scalingFindings: readonly Finding[],
+): readonly Finding[] => {
+  if (discovery.request.unit !== 'pods' || relabel === null) return scalingFindings;
+  const doesHpaCountCanaryPods = matchesLabelSelector(stable.selector, { ...stable.labels, ...relabel });
+  return doesHpaCountCanaryPods ? scalingFindings.map(({ allow: _allow, ...rest }) => rest) : scalingFindings;
+};
+
+type ResolveResult = ReturnType<Workload['resolve']>;
+
+/** A Deployment that already has the canary's name is often the user's own long-lived canary. */
+const USE_AS_CANARY_ADVICE = ' To use it as the canary, set `canary-deployment`.';
+
+const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeObject): Finding => {
+  const { namespace } = discovery.request;
+  const where = `${kind} ${namespace}/${object.metadata.name}`;
+  const deleteCommand = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
+  if (object.metadata.deletionTimestamp !== undefined) {
+    const message = `${where} is still being deleted.`;
+    return createFinding('canary-name-terminating', where, message, 'Re-run the job once it is deleted.', {
+      passes: 'perhaps',
+    });
+  }
+  const isCreatedByAction = object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
+  if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
+    // The existing copy of a policy may belong to another rollout that is still running, because one policy can cover
+    // the pods of several Deployments. The advice is therefore to wait before deleting it.
+    const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${deleteCommand}\`.`;
+    const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
+    return createFinding('canary-leftover', where, message, advice);
+  }
+  if (isCreatedByAction) {
+    const message = `${where} is left over from another rollout.`;
+    return createFinding('canary-leftover', where, message, `Delete it with \`${deleteCommand}\`.`);
+  }
+  const message = `${where} already exists and was not created by this action, but the canary needs that name.`;
+  const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.${kind === 'Deployment' ? USE_AS_CANARY_ADVICE : ''}`;
+  return createFinding('canary-name-taken', where, message, advice);
+};
+
+const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {
+  const isForeign = (object: KubeObject): boolean => !isCreatedByThisRollout(object, discovery.request);
+  return [
+    ...discovery.deployments
+      .filter(({ name, object }) => name === discovery.canaryDeployment && isForeign(object))
+      .filter(({ name }) => name !== discovery.request.canaryDeployment)
+      .map(({ object }) => buildNameTakenFinding(discovery, 'Deployment', object)),
+    ...discovery.services
+      .filter((service) => service.metadata.name === canaryService && isForeign(service))
+      .map((service) => buildNameTakenFinding(discovery, 'Service', service)),
+  ];
+};
+
+/**
+ * Determines the objects that the rollout acts on, and reports every reason not to start. The result has a `target`
+ * whenever possible, even with errors, because later pre-flight checks need it.
+ */
+export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
+  const discovery = readNamespaceObjectsFromCache(cache, request);
+  const { stable } = discovery;
+  if (stable === null) return { target: null, findings: [buildDeploymentMissingFinding(cache, discovery)] };
+
+  const { version, findings: versionFindings } = resolveReleasedVersion(discovery, stable);
+  const releasedStable = version?.releasedStable ?? stable;
+  const { service, findings: serviceFindings } = findStableService(discovery, stable);
+  const { findings: sharingFindings, ...subsetFields } = checkSharedServiceAndFindIstioSubsets(
+    cache,
+    discovery,
+    stable,
+    service,
+  );
+  const adoption = adoptExistingCanaryDeployment(discovery, stable, version, service);
+  const adopted = adoption?.adopted ?? null;
+  const defaultCanaryService =
+    service === null || request.unit === 'pods' ? null : buildCanaryServiceName(service.metadata.name);
+  const canaryService = adopted === null ? defaultCanaryService : adopted.canaryService;
+  const scaling = planStableAutoscaling(discovery, stable);
+  const labelResult = adoption === null ? chooseCanaryLabelChanges(discovery, releasedStable, service) : null;
+  const relabel = adopted?.relabel ?? (labelResult?.kind === 'found' ? labelResult.relabel : null);
+
+  const findings = [
+    ...checkStableHealth(discovery, stable),
+    ...checkStableOwnership(discovery, stable),
+    ...makeHpaFindingsUnwaivable(discovery, stable, relabel, scaling.findings),
+    ...versionFindings,
+    ...serviceFindings,
+    ...sharingFindings,
+    ...checkRemovedPortsAndFields(discovery, stable, releasedStable, service),
+    ...(adoption?.findings ?? []),
+    ...checkCanaryNamesAvailable(discovery, canaryService),
+  ];
+  if (labelResult?.kind === 'impossible') {
+    findings.push(buildCanaryLabelsOverlapSelectorFinding(discovery, stable, labelResult.owner));
+  } else if (labelResult?.kind === 'found') {
+    findings.push(
+      ...checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel),
+      ...checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.relabel),
+    );
+  }
+  if (relabel === null || version === null) return { target: null, findings };
+
+  const previewIdentity =
+    request.preview === undefined || service === null || canaryService === null || adopted !== null
+      ? null
+      : buildPreviewPodNamesAndLabels(releasedStable, service, relabel);
+  const preview = request.preview === undefined ? null : { cohort: request.preview, own: previewIdentity };
+  const target: UnroutedTarget = {
+    rolloutId: request.rolloutId,
+    namespace: request.namespace,
+    deployment: stable.name,
+    canaryDeployment: discovery.canaryDeployment,
+    service: service?.metadata.name ?? null,
+    canaryService,
+    ...subsetFields,
+    relabel,
+    ...(adopted === null ? buildSelectorFieldForBothVersions(releasedStable, relabel) : {}),
+    images: version.images,
+    template: adopted === null ? version.template : null,
+    ...(version.manifest === undefined ? {} : { manifest: version.manifest }),
+    companions: scaling.companions,
+    autoscaler: scaling.autoscaler,
+    ...(scaling.hpa !== undefined && { hpa: scaling.hpa }),
+    ...(adopted === null ? { pair: null } : { pair: adopted.pair }),
+    ...(preview === null ? {} : { preview }),
+    annotations: request.annotations,
+  };
+
+  const canary =
+    adopted === null ? null : (discovery.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
+  const copies = buildCanaryPolicyCopies({ cache, request, target, stable, canary, service });
+  findings.push(...copies.findings);
+  for (const object of findCopyNameConflicts({ cache, request }, copies.companions)) {
+    findings.push(buildNameTakenFinding(discovery, object.kind, object));
+  }
+  if (previewIdentity !== null) findings.push(...checkPreviewPodConflicts(discovery, releasedStable, previewIdentity));
+  return { target: { ...target, companions: [...target.companions, ...copies.companions] }, findings };
+};
+
+/**
+ * True if all of stable's pods already run the requested version and are ready. Always false for a rollback to the
+ * previous version.
+ */
+export const isVersionAlreadyRolledOut = (cache: ObjectCache, request: WorkloadRequest): boolean => {
+  const { stable } = readNamespaceObjectsFromCache(cache, request);
+  if (stable === null || stable.paused || stable.replicas === 0 || !isDeploymentRolledOut(stable)) return false;
+  return hasStableRequestedVersion(cache, request);
+};
+
+export const hasStableRequestedVersion = (cache: ObjectCache, request: WorkloadRequest): boolean => {
+  const { stable } = readNamespaceObjectsFromCache(cache, request);
+  if (stable === null || request.version.kind === 'previous') return false;
+  if (request.version.kind === 'manifest')
+    return arePodTemplatesEqual(stable.template, resolveManifestTemplate(request.version));
+  const { images, findings } = assignImagesToContainers(stable, request.version.images);
+  return findings.length === 0 && images.length > 0 && containersRunImages(stable.containers, images);
+};

@@ -1,0 +1,237 @@
+// Plans the patches that keep stable's autoscaler from shrinking stable during a rollout, and that restore the
+// autoscaler afterwards. Also raises the minimum of the canary's autoscaler.
+
+import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import { type FencingGuard, readFencingToken } from '../../../base/kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
+  splitJsonPointer,
+} from '../../../base/kube/objects/json-patch.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
+  HORIZONTAL_POD_AUTOSCALER,
+  type KubeObject,
+  type ObjectCache,
+  type ReadRef,
+  type WriteRequest,
+} from '../../../base/kube/objects/objects.ts';
+import type { StageProgress } from '../../../base/model/rollout.ts';
+import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
+import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { type Json, ok, problem } from '../../../base/util/units.ts';
+import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
+import {
+  buildJsonPatchWithLockTest,
+  createPendingStageProgress,
+  type PlannedRequests,
+  PROGRESS_DONE,
+} from '../requests.ts';
+import { toJson } from './read/shape.ts';
+
+type PinnedField = PinnedAutoscaler['fields'][number];
+type PinnedFieldState = PinnedField & { readonly current: Json };
+
+export const MAX_REPLICAS_PATH = '/spec/maxReplicas';
+
+export const listAutoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
+  autoscaler === null ? [] : [autoscaler.ref];
+
+const areJsonValuesEqual = (a: Json, b: Json): boolean => toCanonicalJson(a) === toCanonicalJson(b);
+
+/**
+ * True if an autoscaler field has the value at which the rollout holds it. A higher `minReplicas` also counts, because
+ * it still keeps stable at its initial size or above.
+ */
+const isAutoscalerFieldOverridden = ({ path, current, held }: PinnedFieldState): boolean =>
+  areJsonValuesEqual(current, held) ||
+  (path === MIN_REPLICAS_PATH && typeof current === 'number' && typeof held === 'number' && current >= held);
+
+/**
+ * True if the autoscaler field has a value that this rollout set: either its current override, or a lower one that it
+ * has since raised for more load.
+ */
+const isValueSetByRollout = ({ current, held, earlier = [] }: PinnedFieldState): boolean =>
+  [held, ...earlier].some((value) => areJsonValuesEqual(current, value));
+
+const readOverriddenAutoscalerFields = (
+  object: KubeObject,
+  { fields }: PinnedAutoscaler,
+): readonly PinnedFieldState[] =>
+  fields.map((field) => ({ ...field, current: toJson(getValueAtPointer(object, field.path)) }));
+
+/** Returns the last segment of a JSON Pointer, such as `minReplicas`. */
+const getFieldNameFromPointer = (path: string): string => splitJsonPointer(path).at(-1) ?? path;
+const formatFieldValue = (value: Json): string => (value === null ? 'nothing' : JSON.stringify(value));
+
+/** JSON Patch cannot test that a field is absent, so the object's `resourceVersion` is tested instead. */
+const buildJsonPatchTestForUnchangedField = (
+  object: KubeObject,
+  { path, current }: PinnedFieldState,
+): PatchOperation =>
+  current === null
+    ? buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '')
+    : buildTestOperation(path, current);
+
+/**
+ * A JSON Patch can add an annotation only if the `annotations` map exists. The map may be missing until the rollout has
+ * written its lock annotations, for example in a dry run.
+ */
+const addAnnotationsMapIfMissing = (
+  object: KubeObject,
+  fields: readonly PinnedFieldState[],
+): readonly PatchOperation[] =>
+  object.metadata.annotations === undefined && fields.some(({ path }) => path.startsWith('/metadata/annotations/'))
+    ? [buildAddOperation('/metadata/annotations', {})]
+    : [];
+
+/**
+ * Plans the patch that overrides the autoscaler's fields, such as `minReplicas`, for the duration of the rollout. The
+ * patch first tests their original values. A deleted autoscaler is skipped, because it scales nothing.
+ */
+export const planAutoscalerOverridePatch = (
+  cache: ObjectCache,
+  { autoscaler }: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
+  if (autoscaler === null) return ok([]);
+  const object = getCachedObject(cache, autoscaler.ref);
+  if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
+  const unpinnedFields = readOverriddenAutoscalerFields(object, autoscaler).filter(
+    (field) => !isAutoscalerFieldOverridden(field),
+  );
+  const changedField = unpinnedFields.find(({ current, was }) => !areJsonValuesEqual(current, was));
+  if (changedField !== undefined) {
+    const { path, current, was } = changedField;
+    return problem(
+      `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(current)} after the rollout was planned. Re-run the job.`,
+    );
+  }
+  if (unpinnedFields.length === 0) return ok([]);
+  const operations = unpinnedFields.flatMap((field) => [
+    buildJsonPatchTestForUnchangedField(object, field),
+    buildAddOperation(field.path, field.held),
+  ]);
+  return ok([
+    buildJsonPatchWithLockTest(object, autoscaler.ref, guard, [
+      ...addAnnotationsMapIfMissing(object, unpinnedFields),
+      ...operations,
+    ]),
+  ]);
+};
+
+/**
+ * Plans the patch that raises `minReplicas` of stable's autoscaler. If the rollout has not changed that autoscaler
+ * before, the same patch adds the annotation that marks it as locked by this run.
+ */
+export const planAutoscalerMinimumRaise = (
+  cache: ObjectCache,
+  { autoscaler }: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
+  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
+  if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
+  const [field] = readOverriddenAutoscalerFields(object, autoscaler).filter(
+    (candidate) => !isAutoscalerFieldOverridden(candidate),
+  );
+  if (field === undefined) return ok([]);
+  if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
+    return problem(`it was changed to ${formatFieldValue(field.current)} outside this rollout`);
+  const raiseOperations = [
+    buildJsonPatchTestForUnchangedField(object, field),
+    buildAddOperation(field.path, field.held),
+  ];
+  if (readFencingToken(object, guard.holder) !== null)
+    return ok([buildJsonPatchWithLockTest(object, autoscaler.ref, guard, raiseOperations)]);
+  const annotations = { ...object.metadata.annotations, [guard.holder.key]: guard.holder.value };
+  const unchangedTest = buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
+  return ok([
+    buildJsonPatchRequest(autoscaler.ref, [
+      unchangedTest,
+      ...raiseOperations,
+      buildAddOperation('/metadata/annotations', annotations),
+    ]),
+  ]);
+};
+
+/**
+ * Restores the autoscaler fields that still have the values that this rollout set. Fields that someone else changed are
+ * kept.
+ */
+export const planAutoscalerRestore = (
+  cache: ObjectCache,
+  { autoscaler }: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
+  if (autoscaler === null) return ok([]);
+  const { ref } = autoscaler;
+  const object = getCachedObject(cache, ref);
+  if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
+  const fieldsToRestore = readOverriddenAutoscalerFields(object, autoscaler).filter(isValueSetByRollout);
+  if (fieldsToRestore.length === 0) return ok([]);
+  if (readFencingToken(object, guard.holder) !== guard.holder.value)
+    return problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed`);
+  const operations = fieldsToRestore.flatMap((field) => [
+    buildTestOperation(field.path, field.current),
+    field.was === null ? buildRemoveOperation(field.path) : buildAddOperation(field.path, field.was),
+  ]);
+  return ok([buildJsonPatchWithLockTest(object, ref, guard, operations)]);
+};
+
+/** Describes the autoscaler fields that were not restored because someone else changed them. */
+export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
+  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
+  if (autoscaler === null || object === null) return [];
+  return readOverriddenAutoscalerFields(object, autoscaler)
+    .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
+    .map(
+      ({ path, current, was, held }) =>
+        `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} was changed to ${formatFieldValue(current)} while the rollout had it pinned at ${formatFieldValue(held)}. The new value was kept; the original was ${formatFieldValue(was)}`,
+    );
+};
+
+export const getAutoscalerOverrideProgress = (
+  cache: ObjectCache,
+  { autoscaler }: Target,
+  stage: 'hold-autoscaler' | 'release-autoscaler',
+): StageProgress => {
+  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
+  if (autoscaler === null || object === null) return PROGRESS_DONE;
+  const fields = readOverriddenAutoscalerFields(object, autoscaler);
+  const isDone =
+    stage === 'hold-autoscaler' ? fields.every(isAutoscalerFieldOverridden) : !fields.some(isValueSetByRollout);
+  const desiredState = stage === 'hold-autoscaler' ? 'held' : 'released';
+  return isDone
+    ? PROGRESS_DONE
+    : createPendingStageProgress(`${formatObjectRef(autoscaler.ref)} to be ${desiredState}`);
+};
+
+/**
+ * Raises `minReplicas` of the canary's own HorizontalPodAutoscaler, which would otherwise scale the canary back down.
+ * Returns no requests if the canary has no autoscaler, or if its minimum is high enough.
+ */
+export const planCanaryMinReplicasRaise = (
+  cache: ObjectCache,
+  { companions }: Target,
+  replicas: number,
+  guard: FencingGuard,
+): readonly WriteRequest[] => {
+  const ref = companions.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
+  const object = ref === undefined ? null : getCachedObject(cache, ref);
+  if (ref === undefined || object === null || object.metadata.deletionTimestamp !== undefined) return [];
+  const { spec } = asBuiltInKind('HorizontalPodAutoscaler', object);
+  const minimum = spec?.minReplicas ?? null;
+  if ((minimum ?? 1) >= replicas || readFencingToken(object, guard.holder) !== guard.holder.value) return [];
+  const maximum = spec?.maxReplicas ?? replicas;
+  const operations = [
+    buildJsonPatchTestForUnchangedField(object, { path: MIN_REPLICAS_PATH, was: null, held: null, current: minimum }),
+    buildAddOperation(MIN_REPLICAS_PATH, replicas),
+  ];
+  if (maximum < replicas) operations.push(buildAddOperation(MAX_REPLICAS_PATH, replicas));
+  return [buildJsonPatchWithLockTest(object, ref, guard, operations)];
+};

@@ -1,0 +1,191 @@
+// Detects other workloads behind stable's Service, and decides whether Istio subsets keep them apart.
+
+import type { Finding } from '../../../base/findings/finding.ts';
+import { createFinding } from '../../../base/findings/finding.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
+import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { createListRef, findControllerOwnerRef, getCachedList } from '../../../base/kube/objects/objects.ts';
+import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import { asStringMap, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
+import type { ServiceSubsets } from '../../../base/model/target.ts';
+import { asRecord, asString } from '../../../base/util/shape.ts';
+import { canDestinationRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
+import type { Discovery } from './read/discovery.ts';
+import { isCreatedByThisRollout, listDeploymentPods } from './read/discovery.ts';
+import { canPodReceiveServiceTraffic } from './read/ports.ts';
+import type { Deployment } from './read/shape.ts';
+import { asRecordArray, toSanitizedLine } from './read/shape.ts';
+
+const isJobPod = (pod: KubeObject): boolean => findControllerOwnerRef(pod)?.kind === 'Job';
+
+/** A second Deployment with the same image repository is probably the user's own replica-based canary. */
+const sharesImageRepository = (stable: Deployment, other: Deployment): boolean =>
+  other.containers.some(({ image }) =>
+    stable.containers.some((container) => getImageRepository(container.image) === getImageRepository(image)),
+  );
+
+export const hasContainerPorts = ({ template }: Deployment): boolean =>
+  listObjectItems(getPodSpec(template).containers).some(({ ports }) => listObjectItems(ports).length > 0);
+
+const buildSharedServiceAdvice = (
+  { request }: Discovery,
+  stable: Deployment,
+  others: readonly Deployment[],
+): string => {
+  const dedicatedServiceAdvice = `the route to a Service that selects only this Deployment's pods. To create one, run \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\`.`;
+  const [first, ...rest] = others;
+  if (first === undefined) return `Point ${dedicatedServiceAdvice}`;
+  const imageHint = request.version.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
+  if (rest.length === 0 && request.unit === 'pods' && sharesImageRepository(stable, first))
+    return `If ${first.name} is your canary, set \`canary-deployment: ${first.name}\`${imageHint}.`;
+  if (request.unit === 'requests' && sharesImageRepository(stable, first) && hasContainerPorts(first))
+    return `If ${first.name} is another version with its own users, give each version its own route backend (a Service, or an Istio subset). If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it should not get requests, point ${dedicatedServiceAdvice}`;
+  return `If ${first.name} is a background worker, use a named port in the Service (\`targetPort: http\`) and in the serving pods. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Otherwise, point ${dedicatedServiceAdvice}`;
+};
+
+const JOB_PODS_ADVICE =
+  "They belong to a Job, and receive some requests because the Service has a numeric targetPort. Change the labels in the Job's pod template, or use a named port: `targetPort: http`.";
+
+/**
+ * Finds the other recipients of the Service's traffic: other Deployments that have replicas, and pods that belong
+ * neither to those nor to stable or the canary.
+ */
+const findOtherWorkloadsBehindService = (
+  discovery: Discovery,
+  stable: Deployment,
+  service: KubeObject,
+): { readonly others: readonly Deployment[]; readonly strays: readonly KubeObject[] } => {
+  const canaryDeployments = discovery.deployments.filter(
+    ({ name, object }) =>
+      isCreatedByThisRollout(object, discovery.request) || name === discovery.request.canaryDeployment,
+  );
+  const others = discovery.deployments.filter(
+    (deployment) =>
+      deployment.name !== stable.name &&
+      !canaryDeployments.includes(deployment) &&
+      deployment.replicas > 0 &&
+      serviceSelectsLabels(service, deployment.labels) &&
+      canPodReceiveServiceTraffic(service, deployment.template['spec']),
+  );
+  const knownPods = new Set(
+    [stable, ...canaryDeployments, ...others].flatMap((deployment) =>
+      listDeploymentPods(deployment, discovery.replicaSets, discovery.pods),
+    ),
+  );
+  const strays = discovery.pods.filter(
+    (pod) =>
+      !knownPods.has(pod) &&
+      pod.metadata.deletionTimestamp === undefined &&
+      !hasPodFinished(pod) &&
+      serviceSelectsLabels(service, pod.metadata.labels ?? {}) &&
+      canPodReceiveServiceTraffic(service, pod['spec']),
+  );
+  return { others, strays };
+};
+
+/**
+ * Reports a Service that also selects other workloads' pods. Its traffic does not all go to stable, so neither a canary
+ * weight nor a comparison with stable would be meaningful.
+ */
+const checkServiceNotShared = (discovery: Discovery, stable: Deployment, service: KubeObject): readonly Finding[] => {
+  const { others, strays } = findOtherWorkloadsBehindService(discovery, stable, service);
+  const workloadNames = [
+    ...others.map(({ name }) => `Deployment ${name}`),
+    ...strays.slice(0, 3).map((pod) => `pod ${pod.metadata.name}`),
+  ];
+  if (workloadNames.length === 0) return [];
+  const where = `Service ${discovery.request.namespace}/${service.metadata.name}`;
+  const message = `${where} selects the pods of Deployment ${stable.name} and also those of ${workloadNames.join(', ')}, so not all of its traffic goes to stable.`;
+  const advice =
+    others.length === 0 && strays.every(isJobPod)
+      ? JOB_PODS_ADVICE
+      : buildSharedServiceAdvice(discovery, stable, others);
+  return [createFinding('service-shared', where, message, advice)];
+};
+
+export interface SharedServiceResult {
+  /**
+   * The Istio subsets that separate stable's pods from the other pods behind its Service. Unset if the Service selects
+   * only stable's pods, or if a finding rejects the shared Service.
+   */
+  readonly subsets?: ServiceSubsets;
+  readonly findings: readonly Finding[];
+}
+
+const METRICS_BY_PODS_ADVICE =
+  'Select metrics by `{{pods}}` or `{{deployment}}`. With `{{service}}`, the other pods would count as stable.';
+
+/**
+ * Replaces the advice in the finding about a Service that also selects other workloads' pods, if Istio subsets already
+ * separate those pods from stable's. The new advice is to route by subset. The default advice assumes that those pods
+ * are workers or idle.
+ */
+const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: ServiceSubsets): Finding => {
+  if (request.unit === 'pods') return refusal;
+  const advice = `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`;
+  return { ...refusal, advice };
+};
+
+/**
+ * A Service that also selects other workloads' pods is supported only if the router uses subsets, and one subset
+ * contains only stable's pods.
+ */
+export const checkSharedServiceAndFindIstioSubsets = (
+  cache: ObjectCache,
+  discovery: Discovery,
+  stable: Deployment,
+  service: KubeObject | null,
+): SharedServiceResult => {
+  if (service === null) return { findings: [] };
+  const refusals = checkServiceNotShared(discovery, stable, service);
+  const { bySubsets, canaryDeployment, namespace } = discovery.request;
+  const canUseSubsets = refusals.length > 0 && canaryDeployment === null;
+  const subsets = canUseSubsets ? classifyIstioSubsets(cache, discovery, stable, service) : null;
+  if (subsets === null) return { findings: refusals };
+  if (bySubsets !== true)
+    return { findings: refusals.map((refusal) => withSubsetRoutingAdvice(refusal, discovery, subsets)) };
+  const where = `Service ${namespace}/${service.metadata.name}`;
+  const message = `${where} also selects other workloads' pods. Only traffic to subset ${toSanitizedLine(subsets.own.join(', '))} is split.`;
+  const advice = discovery.request.metricsByService === true ? METRICS_BY_PODS_ADVICE : null;
+  return { subsets, findings: [createFinding('service-split-by-subset', where, message, advice)] };
+};
+
+/**
+ * Sorts the Service's DestinationRule subsets into those with only stable's pods and those without any. Returns null if
+ * no subset has only stable's pods.
+ * https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset
+ */
+const classifyIstioSubsets = (
+  cache: ObjectCache,
+  discovery: Discovery,
+  stable: Deployment,
+  service: KubeObject,
+): ServiceSubsets | null => {
+  const { namespace } = discovery.request;
+  const { others, strays } = findOtherWorkloadsBehindService(discovery, stable, service);
+  const foreignPodLabels = [
+    ...others.map(({ labels }) => labels),
+    ...strays.map(({ metadata }) => metadata.labels ?? {}),
+  ];
+  const allSubsets = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace))
+    .filter((rule) => canDestinationRuleHostMatchService(rule, service.metadata.name, namespace))
+    .flatMap((rule) => asRecordArray(asRecord(rule['spec'])['subsets']))
+    .map(({ name, labels }) => ({ name: asString(name) ?? '', labels: asStringMap(labels) }));
+  // Several DestinationRules may define the same subset name for different callers, so every definition must qualify.
+  const listSubsetNamesWhere = (predicate: (labels: ServiceSubsets['labels']) => boolean): readonly string[] =>
+    [...new Set(allSubsets.map(({ name }) => name))].filter((name) =>
+      allSubsets.every((subset) => subset.name !== name || predicate(subset.labels)),
+    );
+  const stableSubsets = listSubsetNamesWhere(
+    (labels) =>
+      includesAllLabels(stable.labels, labels) && !foreignPodLabels.some((pod) => includesAllLabels(pod, labels)),
+  );
+  const firstStableSubset = allSubsets.find(({ name }) => stableSubsets.includes(name));
+  if (firstStableSubset === undefined) return null;
+  return {
+    own: stableSubsets,
+    foreign: listSubsetNamesWhere((labels) => !includesAllLabels(stable.labels, labels)),
+    labels: firstStableSubset.labels,
+  };
+};

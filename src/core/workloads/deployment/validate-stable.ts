@@ -1,0 +1,231 @@
+// Reports a stable Deployment that is missing, unhealthy or owned by a controller.
+
+import type { RuleId } from '../../../base/findings/catalog/index.ts';
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import {
+  createObjectRef,
+  findControllerOwnerRef,
+  getCachedObject,
+  type ObjectCache,
+  type ObjectRef,
+} from '../../../base/kube/objects/objects.ts';
+import {
+  formatNotDeploymentMessage,
+  KNATIVE_SERVICE,
+  OTHER_WORKLOADS,
+} from '../../../base/kube/objects/other-workloads.ts';
+import type { WorkloadRequest } from '../../../base/ports/workload.ts';
+import { formatNameSuggestion } from '../../../base/util/name-suggestions.ts';
+import { listDeploymentAutoscalers } from './find-autoscaler.ts';
+import { type Discovery, listDeploymentPods } from './read/discovery.ts';
+import { arePodsOnlyStarting, describeWorstPodProblem } from './read/pod-problem.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from './read/selectors.ts';
+import { type Deployment, isDeploymentRolledOut, toSanitizedLine } from './read/shape.ts';
+import { assignImagesToContainers } from './version/images.ts';
+
+type HealthProblem = readonly [rule: RuleId, message: string, advice: string];
+
+/**
+ * Builds a `kubectl set image` command that deploys without a canary, to suggest when stable is unhealthy or has no
+ * replicas. Returns null unless only images are released and each can be assigned to a container.
+ */
+const buildKubectlSetImageCommand = ({ request }: Discovery, stable: Deployment): string | null => {
+  if (request.version.kind !== 'images') return null;
+  const { images, findings } = assignImagesToContainers(stable, request.version.images);
+  if (findings.length > 0 || images.length === 0) return null;
+  const assignments = images.map(({ container, image }) => `${container}=${image}`).join(' ');
+  return `\`kubectl -n ${request.namespace} set image deployment/${stable.name} ${assignments}\``;
+};
+
+/**
+ * Describes another Deployment that the Service with stable's name selects. Flagger, for example, scales the user's
+ * Deployment to zero and serves from a copy (https://fluxcd.io/flagger/usage/how-it-works).
+ */
+const describeServingDeployment = (discovery: Discovery, stable: Deployment): string | null => {
+  const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
+  if (service === undefined || serviceSelectsLabels(service, stable.labels)) return null;
+  const servingDeployment = discovery.deployments.find(
+    (deployment) => deployment.replicas > 0 && serviceSelectsLabels(service, deployment.labels),
+  );
+  if (servingDeployment === undefined) return null;
+  const owner = findControllerOwnerRef(servingDeployment.object);
+  const selectionText = `Service ${stable.name} selects Deployment ${servingDeployment.name}`;
+  if (owner === undefined) return `${selectionText}. Set \`deployment\` to that name.`;
+  const name = toSanitizedLine(`${owner.kind} ${owner.name}`);
+  return `${selectionText}, which ${name} owns. Release through ${name}, or migrate the Deployment away from it first.`;
+};
+
+/**
+ * With `workloadRef`, Argo Rollouts uses a Deployment's pod template and scales the Deployment to zero:
+ * https://github.com/argoproj/argo-rollouts/issues/2748. The Rollout is detected through its ReplicaSets, because the
+ * ServiceAccount may lack permission to read Rollouts.
+ */
+const describeManagingArgoRollout = ({ replicaSets }: Discovery, stable: Deployment): string | null => {
+  const stableSelector = { matchLabels: stable.labels, matchExpressions: [] };
+  const owner = replicaSets
+    .filter((replicaSet) =>
+      matchesLabelSelector(
+        stableSelector,
+        asBuiltInKind('ReplicaSet', replicaSet).spec?.template?.metadata?.labels ?? {},
+      ),
+    )
+    .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
+    .find(({ kind }) => kind === 'Rollout');
+  if (owner === undefined) return null;
+  const name = toSanitizedLine(`Rollout ${owner.name}`);
+  return `Its pods are managed by Argo Rollouts (${name}). Release through that Rollout, or delete it and scale the Deployment up first.`;
+};
+
+/**
+ * kube-downscaler is configured through `downscaler/` annotations:
+ * https://github.com/hjacobs/kube-downscaler/blob/master/README.rst
+ */
+const hasKubeDownscalerAnnotation = ({ object }: Deployment): boolean =>
+  Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith('downscaler/'));
+
+const buildScaleUpAdvice = (discovery: Discovery, stable: Deployment): string => {
+  const scaledObject = listDeploymentAutoscalers(discovery, stable.name).find(({ kind }) => kind === 'ScaledObject');
+  if (scaledObject !== undefined)
+    return `ScaledObject ${scaledObject.object.metadata.name} scales it to 0 when idle. Set minReplicaCount to 1 or more during the release.`;
+  return hasKubeDownscalerAnnotation(stable)
+    ? 'kube-downscaler scales it to 0 outside its uptime. Release during uptime, or add the annotation `downscaler/exclude: "true"` and scale it up first.'
+    : 'Scale it up first. Canary analysis needs a stable version that serves traffic.';
+};
+
+const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): string => {
+  const otherOwnerAdvice =
+    describeServingDeployment(discovery, stable) ?? describeManagingArgoRollout(discovery, stable);
+  if (otherOwnerAdvice !== null) return otherOwnerAdvice;
+  const advice = buildScaleUpAdvice(discovery, stable);
+  const command = buildKubectlSetImageCommand(discovery, stable);
+  return command === null ? advice : `${advice} Or, since it has no traffic, deploy directly: ${command}.`;
+};
+
+/**
+ * Builds the advice for a stable that is not healthy. `command: rollback` with canary steps needs a healthy stable too,
+ * because it also compares the canary with stable.
+ */
+const buildUnhealthyStableAdvice = (discovery: Discovery): string => {
+  const { isRollback, namespace, deployment } = discovery.request;
+  if (isRollback)
+    return `Canary steps need a healthy stable. To restore the previous version immediately, set \`skip-analysis: true\`. In the middle of a rolling update, run \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
+  return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';
+};
+
+const findStableHealthProblem = (discovery: Discovery, stable: Deployment): HealthProblem | null => {
+  const { status, replicas } = stable;
+  if (stable.object.metadata.deletionTimestamp !== undefined)
+    return ['stable-terminating', 'is being deleted', 'Recreate it first.'];
+  if (stable.paused)
+    return ['stable-paused', 'is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
+  if (replicas === 0) return ['stable-zero-replicas', 'has 0 replicas', buildZeroReplicasAdvice(discovery, stable)];
+  if (isDeploymentRolledOut(stable)) return null;
+  const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
+  const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
+  if (!isRollingOut && discovery.request.skipsAnalysis) return null;
+  if (!isRollingOut)
+    return [
+      'stable-not-ready',
+      `has ${status.ready} of ${replicas} pods ready, ${status.available} available`,
+      buildUnhealthyStableAdvice(discovery),
+    ];
+  const advice = discovery.request.isRollback
+    ? buildUnhealthyStableAdvice(discovery)
+    : 'Wait for it to finish, or undo it.';
+  return ['stable-rolling-out', `is in the middle of a rollout: ${countsText}`, advice];
+};
+
+/**
+ * True if stable's unready pods may be transient, as during a scale-up, a node replacement or another rollout. Always
+ * false for `command: rollback`, which does not wait.
+ */
+const mayStableBecomeReadyByItself = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
+  !request.isRollback && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
+
+/** Checks that stable is running and ready, and is not paused, terminating or in the middle of a rolling update. */
+export const checkStableHealth = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
+  const problem = findStableHealthProblem(discovery, stable);
+  if (problem === null) return [];
+  const [rule, message, advice] = problem;
+  const where = formatStableDeploymentName(discovery);
+  const pods = listDeploymentPods(stable, discovery.replicaSets, discovery.pods);
+  const podProblem = describeWorstPodProblem(pods);
+  const podProblemSuffix = podProblem === null ? '' : ` (${podProblem})`;
+  const options =
+    mayStableBecomeReadyByItself(discovery, stable) && arePodsOnlyStarting(pods)
+      ? ({ passes: 'perhaps' } as const)
+      : {};
+  return [createFinding(rule, where, `${where} ${message}${podProblemSuffix}.`, advice, options)];
+};
+
+const formatStableDeploymentName = (discovery: Discovery): string =>
+  `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
+
+export const listSameNameWorkloadRefs = ({ namespace, deployment }: WorkloadRequest): readonly ObjectRef[] =>
+  OTHER_WORKLOADS.map(({ apiVersion, kind, plural }) =>
+    createObjectRef({ apiVersion, kind, plural }, namespace, deployment),
+  );
+
+/**
+ * Returns the name of the Knative Service that this Deployment belongs to, or null if there is none. Knative copies a
+ * revision's labels to its Deployment (knative.dev/serving v0.51.0, pkg/reconciler/revision/resources/meta.go).
+ */
+const findOwningKnativeService = ({ object }: Deployment): string | null =>
+  object.metadata.labels?.['serving.knative.dev/service'] ?? null;
+
+/**
+ * Reports a `deployment` input that names another kind of workload. A Knative Service is also detected through the
+ * labels of its Deployments, because few ServiceAccounts have permission to read Knative Services.
+ */
+const findUnsupportedWorkloadKind = (cache: ObjectCache, { request, deployments }: Discovery): Finding | null => {
+  const { namespace, deployment } = request;
+  const workloadKind =
+    OTHER_WORKLOADS.find((kind) => getCachedObject(cache, createObjectRef(kind, namespace, deployment)) !== null) ??
+    (deployments.some((candidate) => findOwningKnativeService(candidate) === deployment) ? KNATIVE_SERVICE : null);
+  if (workloadKind === null) return null;
+  const message = `${formatNotDeploymentMessage(deployment, workloadKind)}.`;
+  return createFinding(
+    'workload-kind-unsupported',
+    `${workloadKind.title} ${namespace}/${deployment}`,
+    message,
+    `${workloadKind.advice}.`,
+  );
+};
+
+export const buildDeploymentMissingFinding = (cache: ObjectCache, discovery: Discovery): Finding => {
+  const unsupportedKindFinding = findUnsupportedWorkloadKind(cache, discovery);
+  if (unsupportedKindFinding !== null) return unsupportedKindFinding;
+  const { namespace, deployment } = discovery.request;
+  const names = discovery.deployments.map(({ name }) => name);
+  const message = `${formatStableDeploymentName(discovery)} does not exist.`;
+  const advice = formatNameSuggestion(
+    deployment,
+    names,
+    'The namespace',
+    namespace === 'default'
+      ? 'Namespace default has no Deployments. It is used when the kubeconfig has no namespace, so set `namespace`.'
+      : `Namespace ${namespace} has no Deployments. Check \`namespace\`.`,
+  );
+  return createFinding('deployment-missing', formatStableDeploymentName(discovery), message, advice);
+};
+
+/** Owners of these kinds would revert the rollout's changes, even if their owner reference lacks `controller: true`. */
+const REVERTING_OWNER_KINDS = new Set(['Rollout', 'Canary', 'Revision', 'Configuration']);
+
+export const checkStableOwnership = (discovery: Discovery, stable: Deployment): readonly Finding[] =>
+  (stable.object.metadata.ownerReferences ?? [])
+    .filter(({ controller, kind }) => controller === true || REVERTING_OWNER_KINDS.has(kind))
+    .map(({ kind, name, apiVersion }) =>
+      createFinding(
+        'controller-owns-stable',
+        formatStableDeploymentName(discovery),
+        `${formatStableDeploymentName(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would revert the rollout's changes.`,
+        buildOwnedDeploymentAdvice(findOwningKnativeService(stable)),
+      ),
+    );
+
+const buildOwnedDeploymentAdvice = (service: string | null): string =>
+  service === null
+    ? 'Release through the owning resource, or use a Deployment without an owner.'
+    : `It belongs to Knative Service ${service}. ${KNATIVE_SERVICE.advice}.`;

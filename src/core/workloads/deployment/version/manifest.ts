@@ -1,0 +1,197 @@
+// Reads the new version from a manifest, and reports fields that conflict with the cluster or are not released.
+import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import { getManifestPodTemplate } from '../../../../base/kube/objects/manifest.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  type ObjectCache,
+  type WriteRequest,
+} from '../../../../base/kube/objects/objects.ts';
+import { POD_FIELDS_BY_PARENT } from '../../../../base/kube/objects/pod-fields.ts';
+import { withLiveRestartMarkers } from '../../../../base/kube/objects/restarts.ts';
+import { listPathsDifferingFromManifest } from '../../../../base/kube/objects/written-paths.ts';
+import type { FilePosition, Manifest } from '../../../../base/model/spec.ts';
+import type { RequestedVersion, Workload, WorkloadRequest } from '../../../../base/ports/workload.ts';
+import { asRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
+import type { Json } from '../../../../base/util/units.ts';
+import { readNamespaceObjectsFromCache } from '../read/discovery.ts';
+import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
+
+type ManifestWrite = ReturnType<Workload['planManifestWrite']>;
+
+export type ManifestVersion = Extract<RequestedVersion, { readonly kind: 'manifest' }>;
+
+const MAX_LISTED_PATHS = 10;
+
+const formatManifestPosition = ({ file }: Manifest, { line, column }: FilePosition): string =>
+  `${file}:${line}:${column}`;
+
+const checkManifestNamespace = (
+  manifest: Manifest,
+  { namespace, deployment }: Pick<WorkloadRequest, 'namespace' | 'deployment'>,
+): readonly Finding[] => {
+  if (manifest.namespace === null || manifest.namespace === namespace) return [];
+  const message = `The manifest puts Deployment ${deployment} in namespace ${manifest.namespace}, but the release targets ${namespace}.`;
+  const advice = `Set \`namespace: ${manifest.namespace}\`, or change the manifest.`;
+  return [
+    createFinding(
+      'manifest-namespace-mismatch',
+      formatManifestPosition(manifest, manifest.places.namespace),
+      message,
+      advice,
+    ),
+  ];
+};
+
+const formatMatchLabels = (selector: unknown): string =>
+  Object.entries(asStringMap(asRecord(selector)['matchLabels']))
+    .map(([key, value]) => `${key}=${value}`)
+    .join(', ');
+
+/** The API server omits an empty `matchLabels` or `matchExpressions`, so missing and empty are treated as equal. */
+const toCanonicalSelector = (spec: unknown): string => {
+  const { matchLabels, matchExpressions } = asRecord(asRecord(spec)['selector']);
+  return toCanonicalJson([matchLabels ?? {}, matchExpressions ?? []]);
+};
+
+const checkManifestSelectorUnchanged = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+  const [liveSpec, manifestSpec] = [stable.object['spec'], manifest.deployment['spec']];
+  if (toCanonicalSelector(liveSpec) === toCanonicalSelector(manifestSpec)) return [];
+  const [liveSelector, manifestSelector] = [asRecord(liveSpec)['selector'], asRecord(manifestSpec)['selector']].map(
+    formatMatchLabels,
+  );
+  const message = `The selector of Deployment ${stable.name} is ${liveSelector} in the cluster and ${manifestSelector} in the manifest, but selectors are immutable.`;
+  const advice = 'Use the existing selector, or release under a different name.';
+  return [
+    createFinding(
+      'manifest-selector-changed',
+      formatManifestPosition(manifest, manifest.places.selector),
+      message,
+      advice,
+    ),
+  ];
+};
+
+const UNCOMPARED_SPEC_FIELDS = new Set(['selector', 'template', ...POD_FIELDS_BY_PARENT.flatMap(([, keys]) => keys)]);
+
+/**
+ * Reports a pod field that is placed directly under the Deployment's `spec`, where it has no effect. This is not an
+ * error, because the pod template is valid without the field, and may have been released that way for a long time.
+ */
+const checkMisplacedPodFields = ({ file, places, deployment }: Manifest): readonly Finding[] =>
+  POD_FIELDS_BY_PARENT.flatMap(([parentPath, keys]) =>
+    keys
+      .filter((key) => asRecord(deployment['spec'])[key] != null)
+      .map((key) =>
+        createFinding(
+          'manifest-misplaced-field',
+          `${file}:${places.deployment.line}`,
+          `\`spec.${key}\` is not a field of a ${String(deployment['kind'])}, so it does not reach the pods.`,
+          `Move it under \`${parentPath}\`.`,
+        ),
+      ),
+  );
+
+/**
+ * These labels change with every release of a Helm chart, and do not affect behaviour:
+ * https://helm.sh/docs/chart_best_practices/labels/
+ */
+const CHART_VERSION_LABELS = new Set(['helm.sh/chart', 'chart', 'app.kubernetes.io/version']);
+
+/** Only the manifest's pod template is released, so its other differences from the cluster are reported. */
+const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+  const { labels, annotations } = asRecord(manifest.deployment['metadata']);
+  const spec = omitKeys(asRecord(manifest.deployment['spec']), UNCOMPARED_SPEC_FIELDS);
+  const metadata = { labels: labels == null ? labels : omitKeys(asRecord(labels), CHART_VERSION_LABELS), annotations };
+  const paths = [
+    ...listPathsDifferingFromManifest(stable.object.metadata, metadata, 'metadata'),
+    ...listPathsDifferingFromManifest(stable.object['spec'], spec, 'spec'),
+  ];
+  const switchesToRecreate = asRecord(spec['strategy'])['type'] === 'Recreate' && paths.includes('spec.strategy.type');
+  if (paths.length === 0) return [];
+  const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
+  const message = `Only the pod template of ${String(manifest.deployment['kind'])} ${stable.name} is released. These fields differ from the cluster and are not applied: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
+  const advice = switchesToRecreate
+    ? 'Remove the Recreate strategy from the file before you apply it, or the next release will be rejected.'
+    : 'Apply them in your own deploy step, after promotion. The file also contains the new pod template.';
+  return [
+    createFinding('manifest-unreleased-fields', `${manifest.file}:${manifest.places.deployment.line}`, message, advice),
+  ];
+};
+
+/** Reports manifest fields that conflict with the live Deployment, or that the release does not apply. */
+export const checkManifestAgainstCluster = (
+  manifest: Manifest,
+  live: Deployment,
+  namespace: string,
+): readonly Finding[] => [
+  ...checkManifestNamespace(manifest, { namespace, deployment: live.name }),
+  ...checkManifestSelectorUnchanged(manifest, live),
+  ...checkMisplacedPodFields(manifest),
+  ...checkUnreleasedManifestFields(manifest, live),
+];
+
+/**
+ * Copies the markers that `kubectl rollout restart` and Reloader added to stable's pod template into the manifest's
+ * template. Otherwise, after every restart, an unchanged manifest would differ from stable and be released again.
+ */
+export const withStableRestartMarkers = (template: UnknownRecord, stable: Deployment): UnknownRecord =>
+  withLiveRestartMarkers(template, stable.template);
+
+const buildDeploymentCreateRequest = (manifest: Manifest, { namespace, deployment }: WorkloadRequest): WriteRequest => {
+  const { status: _status, ...rest } = manifest.deployment;
+  const metadata = { ...asRecord(rest['metadata']), name: deployment, namespace };
+  return {
+    verb: 'create',
+    ref: createObjectRef(DEPLOYMENT, namespace, deployment),
+    contentType: 'application/json',
+    body: toJson({ ...rest, metadata }),
+  };
+};
+
+const checkManifestHasReplicas = (manifest: Manifest): readonly Finding[] => {
+  if (asRecord(manifest.deployment['spec'])['replicas'] !== 0) return [];
+  const where = formatManifestPosition(manifest, manifest.places.deployment);
+  return [
+    createFinding(
+      'manifest-zero-replicas',
+      where,
+      'With `replicas: 0`, no pods would run.',
+      'Set `replicas` to 1 or more.',
+    ),
+  ];
+};
+
+/**
+ * Builds the patch that replaces stable's pod template with the manifest's, or the create request if the Deployment
+ * does not exist. Also reports manifest fields that conflict with the cluster or are not released.
+ */
+export const planManifestWrite = (cache: ObjectCache, request: WorkloadRequest): ManifestWrite => {
+  const { version } = request;
+  if (version.kind !== 'manifest') return { write: null, findings: [] };
+  const { manifest } = version;
+  const { stable } = readNamespaceObjectsFromCache(cache, request);
+  const namespaceProblems = checkManifestNamespace(manifest, request);
+  if (stable === null)
+    return {
+      write: buildDeploymentCreateRequest(manifest, request),
+      findings: [...namespaceProblems, ...checkManifestHasReplicas(manifest)],
+    };
+  const findings = checkManifestAgainstCluster(manifest, stable, request.namespace);
+  const template: Json = toJson(withStableRestartMarkers(getManifestPodTemplate(manifest), stable));
+  const write = buildJsonPatchRequest(createObjectRef(DEPLOYMENT, request.namespace, request.deployment), [
+    buildTestOperation('/metadata/uid', stable.uid),
+    buildTestOperation('/spec/template', toJson(stable.template)),
+    buildAddOperation('/spec/template', template),
+  ]);
+  return { write, findings };
+};
+
+/** Returns the manifest's pod template with the API server's defaults, or as written if no dry run has been made. */
+export const resolveManifestTemplate = ({ manifest, template }: ManifestVersion): UnknownRecord =>
+  template === null ? getManifestPodTemplate(manifest) : asRecord(template);

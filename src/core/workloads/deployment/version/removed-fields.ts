@@ -1,0 +1,98 @@
+// Reports the ports and fields that stable's pods have and the new pod template lacks.
+
+import type { Finding } from '../../../../base/findings/finding.ts';
+import { createFinding } from '../../../../base/findings/finding.ts';
+import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
+import { formatNameList } from '../../../../base/util/name-suggestions.ts';
+import type { UnknownRecord } from '../../../../base/util/shape.ts';
+import { asRecord } from '../../../../base/util/shape.ts';
+import type { Discovery } from '../read/discovery.ts';
+import { canPodReceiveServiceTraffic, listRemovedTargetPorts } from '../read/ports.ts';
+import type { Deployment } from '../read/shape.ts';
+import { asRecordArray, toSanitizedLine } from '../read/shape.ts';
+
+const getDeploymentPodSpec = ({ template }: Deployment): UnknownRecord => asRecord(template['spec']);
+
+/**
+ * Reports ports and fields that stable's pods have and the new pod template lacks. `routedService` is the Service whose
+ * traffic is split.
+ */
+export const checkRemovedPortsAndFields = (
+  discovery: Discovery,
+  stable: Deployment,
+  releasedStable: Deployment,
+  routedService: KubeObject | null,
+): readonly Finding[] => [
+  ...discovery.services
+    .filter((service) => serviceSelectsLabels(service, stable.labels))
+    .filter(({ metadata }) => !discovery.request.retargetedServices?.includes(metadata.name))
+    .flatMap((service) =>
+      checkServicePortsDeclared(
+        service,
+        getDeploymentPodSpec(stable),
+        getDeploymentPodSpec(releasedStable),
+        service === routedService,
+      ),
+    ),
+  ...checkManifestDropsFields(discovery, getDeploymentPodSpec(stable), getDeploymentPodSpec(releasedStable)),
+];
+
+const checkServicePortsDeclared = (
+  service: KubeObject,
+  currentPodSpec: UnknownRecord,
+  newPodSpec: UnknownRecord,
+  isRouted: boolean,
+): readonly Finding[] => {
+  const removedPorts = listRemovedTargetPorts(service, currentPodSpec, newPodSpec);
+  if (removedPorts.length === 0) return [];
+  const where = `Service ${service.metadata.namespace}/${service.metadata.name}`;
+  const message = `${where} targets port ${toSanitizedLine(formatNameList(removedPorts))}, which the new version does not declare.`;
+  const advice = 'Set `targetPort` to a port name that both versions have. The port number can then differ.';
+  return [
+    createFinding('service-port-lost', where, message, advice, {
+      severity: isRouted && !canPodReceiveServiceTraffic(service, newPodSpec) ? 'error' : 'warning',
+    }),
+  ];
+};
+
+const listRemovedKeys = (current: UnknownRecord, updated: UnknownRecord): readonly string[] =>
+  Object.keys(current).filter((key) => !Object.hasOwn(updated, key));
+
+const indexByName = (list: unknown): UnknownRecord =>
+  Object.fromEntries(asRecordArray(list).map((entry) => [String(entry['name']), entry]));
+
+/** An empty `env` value counts as missing, because `envsubst` leaves one where its variable is not set. */
+const indexNonEmptyEnvVars = (env: unknown): UnknownRecord =>
+  indexByName(asRecordArray(env).filter(({ value, valueFrom }) => value || valueFrom));
+
+/**
+ * `kubectl apply` keeps fields that other tools added to a pod template, but a released manifest replaces the template.
+ * Only paths are reported, because values may be secrets.
+ */
+const checkManifestDropsFields = (
+  { request: { version } }: Discovery,
+  currentPodSpec: UnknownRecord,
+  newPodSpec: UnknownRecord,
+): readonly Finding[] => {
+  // The comparison needs the template from the API server's dry run. Without it, every defaulted field would look
+  // missing.
+  if (version.kind !== 'manifest' || version.template === null) return [];
+  const containers = indexByName(newPodSpec['containers']);
+  const containerPaths = Object.entries(indexByName(currentPodSpec['containers'])).flatMap(([name, container]) => {
+    if (!Object.hasOwn(containers, name)) return [`containers[${name}]`];
+    const [before, after] = [asRecord(container), asRecord(containers[name])];
+    const variables = listRemovedKeys(indexNonEmptyEnvVars(before['env']), indexNonEmptyEnvVars(after['env'])).map(
+      (variable) => `env[${variable}]`,
+    );
+    return [...listRemovedKeys(before, { ...after, env: [] }), ...variables].map(
+      (path) => `containers[${name}].${path}`,
+    );
+  });
+  const paths = [...listRemovedKeys(currentPodSpec, newPodSpec), ...containerPaths];
+  if (paths.length === 0) return [];
+  const message = `The manifest omits settings that the running pods have: ${toSanitizedLine(formatNameList(paths))}.`;
+  const advice =
+    'If another tool or `kubectl set` added them and the new version needs them, add them to the manifest.';
+  return [createFinding('manifest-drops-fields', version.manifest.file, message, advice)];
+};

@@ -1,0 +1,206 @@
+import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
+import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
+import { parseLastReleaseAnnotation } from '../../../../base/kube/objects/last-release.ts';
+import { hashManifestTemplate } from '../../../../base/kube/objects/manifest.ts';
+import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { withoutConfigVersion, withoutRestartMarkers } from '../../../../base/kube/objects/restarts.ts';
+import type { ContainerImage } from '../../../../base/model/plan.ts';
+import { asRecord } from '../../../../base/util/shape.ts';
+import type { Json } from '../../../../base/util/units.ts';
+import { getReplicaSetRevision } from '../canary/version-objects.ts';
+import { formatLabelPairs, listMissingSelectorLabels } from '../find-service.ts';
+import { type Discovery, getControllerUid } from '../read/discovery.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
+import { type Deployment, toJson } from '../read/shape.ts';
+import { areTemplatesSameVersion, readReplicaSetTemplate, withPodTemplate } from '../read/template.ts';
+import { checkReleasedImages } from './image-warnings.ts';
+import { assignImagesToContainers, checkContainersMissingReleasedImage } from './images.ts';
+import { type ManifestVersion, resolveManifestTemplate } from './manifest.ts';
+
+/** The version to release: either new images for stable's pod template, or a whole pod template. */
+export interface ReleasedVersion {
+  /** Stable with the released pod template, or unchanged if only images are released. */
+  readonly releasedStable: Deployment;
+  readonly images: readonly ContainerImage[];
+  /** The whole pod template to release. Null if only images are released. */
+  readonly template: Json | null;
+  /** The hash of the manifest that the template came from. Unset if there is no manifest. */
+  readonly manifest?: string;
+}
+
+interface VersionChoice {
+  /** The version to release. Null if `command: rollback` finds no previous version. */
+  readonly version: ReleasedVersion | null;
+  readonly findings: readonly Finding[];
+}
+
+const formatStableDeploymentName = ({ request }: Discovery): string =>
+  `Deployment ${request.namespace}/${request.deployment}`;
+
+const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment): Finding => {
+  const where = formatStableDeploymentName(discovery);
+  const keepsNoHistory = asBuiltInKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
+  const baseAdvice = 'Release the previous image with `command: run`';
+  const message = keepsNoHistory
+    ? `${where} has revisionHistoryLimit: 0, so there is no ReplicaSet of a previous version.`
+    : `${where} has no earlier ReplicaSet with a different pod template.`;
+  const advice = keepsNoHistory
+    ? `${baseAdvice}, and set revisionHistoryLimit to 1 or more for future rollbacks.`
+    : `${baseAdvice}.`;
+  return createFinding('rollback-no-revision', where, message, advice);
+};
+
+/**
+ * Finds stable's newest ReplicaSet whose version differs from the current one. ReplicaSets of a promotion that was
+ * undone are skipped.
+ */
+export const findPreviousReplicaSet = (stable: KubeObject, replicaSets: readonly KubeObject[]): KubeObject | null => {
+  const { abandoned = [] } = parseLastReleaseAnnotation(stable);
+  const template = asRecord(asRecord(stable['spec'])['template']);
+  const [newest] = replicaSets
+    .filter((replicaSet) => getControllerUid(replicaSet) === stable.metadata.uid)
+    .filter(({ metadata }) => !abandoned.includes(metadata.name))
+    .filter((replicaSet) => !areTemplatesSameVersion(readReplicaSetTemplate(replicaSet), template))
+    .sort((a, b) => getReplicaSetRevision(b) - getReplicaSetRevision(a));
+  return newest ?? null;
+};
+
+/** Returns the phrase by which messages refer to the new pod template. */
+const describePodTemplateSource = ({ request }: Discovery): string =>
+  request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
+
+const buildLabelsChangedFinding = (discovery: Discovery, message: string): Finding =>
+  createFinding(
+    'template-labels-changed',
+    formatStableDeploymentName(discovery),
+    message,
+    discovery.request.version.kind === 'manifest'
+      ? 'Keep this pod template label at its current value in the cluster.'
+      : 'Release the previous image with `command: run`, which keeps the current labels.',
+  );
+
+/**
+ * Checks that stable's selector and Services still match the new template's labels. Otherwise promotion would drop the
+ * pods from those selectors.
+ */
+const checkNewLabelsMatchSelectors = (
+  discovery: Discovery,
+  stable: Deployment,
+  releasedStable: Deployment,
+): readonly Finding[] => {
+  const findings: Finding[] = [];
+  if (!matchesLabelSelector(stable.selector, releasedStable.labels)) {
+    const message = `${formatStableDeploymentName(discovery)} does not select the pods of ${describePodTemplateSource(discovery)}.`;
+    findings.push(buildLabelsChangedFinding(discovery, message));
+  }
+  for (const service of discovery.services) {
+    if (!serviceSelectsLabels(service, stable.labels) || serviceSelectsLabels(service, releasedStable.labels)) continue;
+    const message = `Service ${service.metadata.name} selects the current pods, but not those of ${describePodTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, releasedStable))}.`;
+    findings.push(buildLabelsChangedFinding(discovery, message));
+  }
+  return findings;
+};
+
+const MAX_LISTED_PATHS = 10;
+
+/** A rollback restores the old configuration along with the image, which the user may not expect. */
+const checkRollbackChangesConfig = (
+  discovery: Discovery,
+  stable: Deployment,
+  releasedStable: Deployment,
+  revision: number,
+): readonly Finding[] => {
+  const currentTemplate = withoutConfigVersion(withoutRestartMarkers(stable.template));
+  const previousTemplate = withoutConfigVersion(withoutRestartMarkers(releasedStable.template));
+  const paths = listChangedPaths(currentTemplate, previousTemplate, 'template').filter(
+    (path) => !path.endsWith('.image'),
+  );
+  if (paths.length === 0) return [];
+  const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
+  const message = `Revision ${revision} of ${formatStableDeploymentName(discovery)} differs from the current version in more than images: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
+  return [createFinding('rollback-changes-config', formatStableDeploymentName(discovery), message)];
+};
+
+const toContainerImages = (containers: Deployment['containers']): readonly ContainerImage[] =>
+  containers.map(({ name, image }) => ({ container: name, image }));
+
+const listChangedImages = (stable: Deployment, releasedStable: Deployment): readonly ContainerImage[] =>
+  toContainerImages(
+    releasedStable.containers.filter(
+      ({ name, image }) => !stable.containers.some((container) => container.name === name && container.image === image),
+    ),
+  );
+
+const listReleasedImages = (stable: Deployment, releasedStable: Deployment): readonly ContainerImage[] => {
+  const changedImages = listChangedImages(stable, releasedStable);
+  // If no image changes, as in a release of only configuration, the images of all app containers are returned to
+  // identify the release.
+  return changedImages.length > 0
+    ? changedImages
+    : toContainerImages(releasedStable.containers.filter(({ list }) => list === 'containers'));
+};
+
+const resolvePreviousVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
+  const replicaSet = findPreviousReplicaSet(stable.object, discovery.replicaSets);
+  if (replicaSet === null) return { version: null, findings: [buildNoPreviousRevisionFinding(discovery, stable)] };
+  const template = readReplicaSetTemplate(replicaSet);
+  const releasedStable = withPodTemplate(stable, template);
+  return {
+    version: { releasedStable, images: listReleasedImages(stable, releasedStable), template: toJson(template) },
+    findings: [
+      ...checkNewLabelsMatchSelectors(discovery, stable, releasedStable),
+      ...checkRollbackChangesConfig(discovery, stable, releasedStable, getReplicaSetRevision(replicaSet)),
+    ],
+  };
+};
+
+const resolveManifestVersion = (
+  discovery: Discovery,
+  stable: Deployment,
+  requestedVersion: ManifestVersion,
+): VersionChoice => {
+  const template = resolveManifestTemplate(requestedVersion);
+  const releasedStable = withPodTemplate(stable, template);
+  return {
+    version: {
+      releasedStable,
+      images: listReleasedImages(stable, releasedStable),
+      template: toJson(template),
+      manifest: hashManifestTemplate(requestedVersion.manifest),
+    },
+    findings: [
+      ...checkNewLabelsMatchSelectors(discovery, stable, releasedStable),
+      ...checkContainersMissingReleasedImage(stable, releasedStable.containers),
+    ],
+  };
+};
+
+/** Determines the images or pod template to release, from the request and stable's ReplicaSets. */
+export const resolveReleasedVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
+  const { version } = discovery.request;
+  if (version.kind === 'previous') return resolvePreviousVersion(discovery, stable);
+  if (version.kind === 'manifest') return resolveManifestVersion(discovery, stable, version);
+  const { images, findings } = assignImagesToContainers(stable, version.images);
+  const releasedVersion = { releasedStable: stable, images, template: null };
+  return { version: releasedVersion, findings: [...findings, ...checkReleasedImages(discovery, stable, images)] };
+};
+
+/**
+ * Checks that the new pod template keeps stable's value for each label that distinguishes stable from the canary.
+ * Stable's pods are listed by that value, so its new pods would be missed during the promotion if the value changed.
+ */
+export const checkDistinguishingLabelsUnchanged = (
+  discovery: Discovery,
+  stable: Deployment,
+  releasedStable: Deployment,
+  relabel: Readonly<Record<string, string>>,
+): readonly Finding[] =>
+  Object.keys(relabel)
+    .filter((key) => stable.labels[key] !== releasedStable.labels[key])
+    .map((key) =>
+      buildLabelsChangedFinding(
+        discovery,
+        `Label ${key} has a different value in ${describePodTemplateSource(discovery)}.`,
+      ),
+    );

@@ -1,0 +1,194 @@
+// Determines the revisions and templates for a Knative Service's rollout, and reports why the Service cannot be
+// released.
+
+import type { RuleId } from '../../../base/findings/catalog/index.ts';
+import type { Finding } from '../../../base/findings/finding.ts';
+import { createFinding } from '../../../base/findings/finding.ts';
+import { isConditionTrue } from '../../../base/kube/objects/conditions.ts';
+import {
+  findConditionOfCurrentGeneration,
+  getKnativeTemplate,
+  getLatestCreatedRevision,
+  getLatestReadyRevision,
+  KNATIVE_REVISION_KIND,
+  KNATIVE_SERVICE_KIND,
+} from '../../../base/kube/objects/knative.ts';
+import type { KubeObject, ObjectCache, ReadRef } from '../../../base/kube/objects/objects.ts';
+import { createListRef, createObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
+import { containersRunImages } from '../../../base/kube/objects/pair.ts';
+import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import type { ContainerImage } from '../../../base/model/plan.ts';
+import type { UnroutedTarget } from '../../../base/model/target.ts';
+import type { Workload, WorkloadRequest } from '../../../base/ports/workload.ts';
+import type { UnknownRecord } from '../../../base/util/shape.ts';
+import { asRecord, asString } from '../../../base/util/shape.ts';
+import { listPodSpecContainers, toJson } from '../deployment/read/shape.ts';
+import { withContainerImages } from '../deployment/read/template.ts';
+import { assignImagesToContainers } from '../deployment/version/images.ts';
+import { describeFailedCondition, findServingRevisionName, KNATIVE_SERVICE_LABEL } from './read.ts';
+
+export const KNATIVE_SERVICE_TITLE = 'Knative Service';
+
+export const listKnativePreflightReads = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
+  createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment),
+  createListRef(KNATIVE_REVISION_KIND, namespace, `${KNATIVE_SERVICE_LABEL}=${deployment}`),
+];
+
+const findKnativeService = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
+  getCachedObject(cache, createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment));
+
+const createKnativeServiceFindingBuilder =
+  ({ namespace, deployment }: WorkloadRequest) =>
+  (rule: RuleId, text: string, advice: string): Finding => {
+    const where = `${KNATIVE_SERVICE_TITLE} ${namespace}/${deployment}`;
+    return createFinding(rule, where, `${where} ${text}.`, advice);
+  };
+
+/**
+ * Predicts the name of the next Knative revision: the Service's name plus a number that each new template raises by one
+ * (pkg/reconciler/configuration/resources/revision.go). Returns null if the latest revision's name does not follow this
+ * pattern.
+ */
+export const predictNextRevisionName = (service: KubeObject): string | null => {
+  const { name } = service.metadata;
+  const latestRevision = getLatestCreatedRevision(service);
+  const sequenceNumber = latestRevision.startsWith(`${name}-`) ? latestRevision.slice(name.length + 1) : '';
+  return /^\d{5,10}$/.test(sequenceNumber) ? `${name}-${String(Number(sequenceNumber) + 1).padStart(5, '0')}` : null;
+};
+
+/**
+ * The longest Knative Service name for which `NAME-00001-deployment` fits in 63 characters. Knative truncates a longer
+ * name and adds a hash.
+ */
+const MAX_SERVICE_NAME_LENGTH = 46;
+
+const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
+  const buildFinding = createKnativeServiceFindingBuilder(request);
+  const { name, deletionTimestamp } = service.metadata;
+  if (deletionTimestamp !== undefined)
+    return [buildFinding('stable-terminating', 'is being deleted', 'Recreate it first.')];
+  if (!isConditionTrue(findConditionOfCurrentGeneration(service, 'Ready'))) {
+    const reason = describeFailedCondition(service, 'Ready');
+    const text = `is not ready${reason === null ? '' : ` (${reason})`}`;
+    return [buildFinding('stable-not-ready', text, 'Wait until it is ready, or fix it first.')];
+  }
+  if (asString(asRecord(getKnativeTemplate(service)['metadata'])['name']) !== null)
+    return [
+      buildFinding(
+        'knative-revision-name',
+        'sets its own revision name (spec.template.metadata.name), which a new revision cannot reuse',
+        'Remove that field, so that Knative generates revision names.',
+      ),
+    ];
+  if (name.length > MAX_SERVICE_NAME_LENGTH || predictNextRevisionName(service) === null)
+    return [
+      buildFinding(
+        'knative-revision-name',
+        `has the latest revision ${getLatestCreatedRevision(service) || 'none'}, from which the next revision's name cannot be derived`,
+        `Keep the Service name within ${MAX_SERVICE_NAME_LENGTH} characters, and deploy once without a revision name so that Knative generates it.`,
+      ),
+    ];
+  return [];
+};
+
+/**
+ * The `kn` CLI records the image that the user requested in this annotation (knative/client,
+ * pkg/serving/config_changes.go).
+ */
+const USER_IMAGE_ANNOTATION = 'client.knative.dev/user-image';
+
+const withTemplateImages = (template: UnknownRecord, images: readonly ContainerImage[]): UnknownRecord => {
+  const metadata = asRecord(template['metadata']);
+  const annotations = asStringMap(metadata['annotations']);
+  const [firstImage] = images;
+  const hasUserImageAnnotation = firstImage !== undefined && annotations[USER_IMAGE_ANNOTATION] !== undefined;
+  return {
+    ...template,
+    ...(hasUserImageAnnotation
+      ? { metadata: { ...metadata, annotations: { ...annotations, [USER_IMAGE_ANNOTATION]: firstImage.image } } }
+      : {}),
+    spec: withContainerImages(asRecord(template['spec']), images),
+  };
+};
+
+const assignImagesToKnativeContainers = (service: KubeObject, { version }: WorkloadRequest) =>
+  assignImagesToContainers(
+    {
+      name: service.metadata.name,
+      containers: listPodSpecContainers(asRecord(getKnativeTemplate(service)['spec'])),
+      title: KNATIVE_SERVICE_TITLE,
+    },
+    version.kind === 'images' ? version.images : [],
+  );
+
+/**
+ * Reports that the serving revision is not the latest one. The latest revision's template changes are then released
+ * along with the image.
+ */
+const checkLatestRevisionIsServing = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
+  const [servingName, latestCreatedName] = [findServingRevisionName(service), getLatestCreatedRevision(service)];
+  if (servingName === latestCreatedName) return [];
+  const where = `${KNATIVE_SERVICE_TITLE} ${request.namespace}/${request.deployment}`;
+  const message = `${where} serves revision ${servingName}, but the new version is based on the template of ${latestCreatedName}. That revision's changes are released too.`;
+  return [createFinding('knative-older-revision', where, message)];
+};
+
+const buildKnativeTarget = (
+  service: KubeObject,
+  request: WorkloadRequest,
+  images: readonly ContainerImage[],
+): UnroutedTarget => {
+  const template = getKnativeTemplate(service);
+  return {
+    rolloutId: request.rolloutId,
+    namespace: request.namespace,
+    deployment: request.deployment,
+    canaryDeployment: predictNextRevisionName(service) ?? '',
+    service: null,
+    canaryService: null,
+    relabel: {},
+    images,
+    template: null,
+    companions: [],
+    autoscaler: null,
+    pair: null,
+    succeeds: {
+      workload: 'knative',
+      title: KNATIVE_SERVICE_TITLE,
+      stable: findServingRevisionName(service),
+      before: toJson(template),
+      released: toJson(withTemplateImages(template, images)),
+    },
+    annotations: request.annotations,
+  };
+};
+
+export const resolveKnativeTarget: Workload['resolve'] = (cache, request) => {
+  const service = findKnativeService(cache, request);
+  if (service === null) {
+    const advice = `Check \`kubectl -n ${request.namespace} get ksvc\`. For a Deployment, omit the \`ksvc/\` prefix.`;
+    return {
+      target: null,
+      findings: [createKnativeServiceFindingBuilder(request)('deployment-missing', 'does not exist', advice)],
+    };
+  }
+  const healthProblems = checkKnativeServiceReleasable(service, request);
+  if (healthProblems.length > 0) return { target: null, findings: healthProblems };
+  const { images, findings } = assignImagesToKnativeContainers(service, request);
+  if (findings.length > 0) return { target: null, findings };
+  return {
+    target: buildKnativeTarget(service, request, images),
+    findings: checkLatestRevisionIsServing(service, request),
+  };
+};
+
+/** True if the Knative Service's latest revision has the requested images, is ready and serves the traffic. */
+export const isRequestedVersionServing: Workload['isUnchanged'] = (cache, request) => {
+  const service = findKnativeService(cache, request);
+  if (service === null || !isConditionTrue(findConditionOfCurrentGeneration(service, 'Ready'))) return false;
+  const [servingName, latestReadyName] = [findServingRevisionName(service), getLatestReadyRevision(service)];
+  if (servingName !== getLatestCreatedRevision(service) || servingName !== latestReadyName) return false;
+  const { images, findings } = assignImagesToKnativeContainers(service, request);
+  const containers = listPodSpecContainers(asRecord(getKnativeTemplate(service)['spec']));
+  return findings.length === 0 && images.length > 0 && containersRunImages(containers, images);
+};

@@ -1,0 +1,68 @@
+import { basename } from 'node:path';
+import { type RunContext, readRunContext } from '../../adapters/github/context.ts';
+import type { EnvironmentVariables } from '../../base/ports/host.ts';
+import { createSecretFragmentRedactor } from '../../base/util/redact.ts';
+import { INPUTS } from '../../config/inputs/inputs.ts';
+import { listInputSecrets, selectSecretsForSubstringMasking } from '../../config/secrets/secrets.ts';
+import type { InvocationInputs } from '../bootstrap/invocation.ts';
+import { maskSecrets, readInputsFromEnvironment } from './runner/inputs.ts';
+import { type ActionLog, createActionLog, ignoreStreamErrors, printLine } from './runner/log.ts';
+import { onCancelSignal } from './runner/signals.ts';
+
+/** The running action: its environment, inputs, log and cancel signal. */
+export interface ActionProcess {
+  readonly environment: EnvironmentVariables;
+  readonly context: RunContext;
+  readonly inputs: InvocationInputs;
+  readonly log: ActionLog;
+  readonly cancelled: AbortSignal;
+  /** True if this process is the post step, which the runner starts at the end of the job. */
+  readonly isPost: boolean;
+}
+
+/**
+ * True if the script is the action's post step. The main and post steps are one program, and only the script name
+ * distinguishes them. A flag saved by the main step would be missing after an early cancel, so the post step would
+ * start a release.
+ */
+const isPostStepScript = (script: string): boolean => basename(script) === 'post.js';
+
+const describeCancelEffect = ({ values }: InvocationInputs): string =>
+  /keep/i.test(values['on-cancel'] ?? '')
+    ? 'The rollout stays at its current weight, if that is still possible'
+    : 'Shifting all traffic back to stable, if that is still possible';
+
+/**
+ * Masks secrets, listens for signals and logs the first line. This must happen before the rest of the action is loaded.
+ */
+export const startActionProcess = (): ActionProcess => {
+  ignoreStreamErrors([process.stdout, process.stderr]);
+  const environment = process.env;
+  const inputs = readInputsFromEnvironment(
+    environment,
+    INPUTS.map(({ name }) => name),
+  );
+  // Some users put the kubeconfig's contents into the KUBECONFIG variable instead of a path, so it is masked too.
+  const secrets = [
+    ...listInputSecrets(inputs.values),
+    ...listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }),
+  ];
+  maskSecrets(secrets, printLine);
+  const cancelController = new AbortController();
+  const log = createActionLog(printLine, createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets)));
+  onCancelSignal((signal) => {
+    if (!cancelController.signal.aborted)
+      log.warning(`The run is being cancelled (${signal}). ${describeCancelEffect(inputs)}`);
+    cancelController.abort();
+  });
+  const isPostStep = isPostStepScript(process.argv[1] ?? '');
+  if (!isPostStep) log.headline('canary-rollout: Reading the configuration');
+  return {
+    environment,
+    context: readRunContext(environment),
+    inputs,
+    log,
+    cancelled: cancelController.signal,
+    isPost: isPostStep,
+  };
+};

@@ -1,0 +1,267 @@
+// Connects to the cluster, and builds the `Host` and the adapters that a command runs with.
+
+import { randomBytes } from 'node:crypto';
+import { type ConnectedCluster, createClusterClient } from '../../adapters/cluster/cluster.ts';
+import { withGuardedDeletes } from '../../adapters/cluster/deletes.ts';
+import { toSavedWorkflowRunInfo } from '../../adapters/github/context.ts';
+import { createWorkflowsClient, readDispatchableRef } from '../../adapters/github/workflows.ts';
+import { createAuthenticators } from '../../adapters/providers/auth/index.ts';
+import {
+  createMetricsProvider,
+  listMetricsProviderNotices,
+  listMetricsProviderPermissions,
+} from '../../adapters/providers/index.ts';
+import { createLoadSender } from '../../adapters/providers/load/sender.ts';
+import { PRESETS } from '../../adapters/providers/presets/index.ts';
+import { withDirectScrape } from '../../adapters/providers/scrape/direct/index.ts';
+import { listWebAndExternalMetricPermissions, withWebAndExternalMetrics } from '../../adapters/providers/web/index.ts';
+import { routers } from '../../adapters/routers/index.ts';
+import { UNSUPPORTED_ROUTERS } from '../../adapters/routers/unsupported.ts';
+import { listOpenRollouts } from '../../adapters/state/open-rollouts.ts';
+import { createStateStore } from '../../adapters/state/state-store.ts';
+import { systemClock } from '../../adapters/system/clock.ts';
+import { createHttpClient } from '../../adapters/system/http/http.ts';
+import { findProxyForUrl } from '../../adapters/system/http/proxy.ts';
+import { createLocalTools } from '../../adapters/system/tools.ts';
+import { createJobWatchdog } from '../../adapters/watchdog/index.ts';
+import { computeShortHash } from '../../base/kube/objects/fencing-tokens.ts';
+import type { ControlSpec, Spec } from '../../base/model/spec.ts';
+import type { Cluster } from '../../base/ports/cluster.ts';
+import type { Host } from '../../base/ports/host.ts';
+import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
+import { ok, problem } from '../../base/util/units.ts';
+import { parseWorkflowFile } from '../../config/release/workflow-file.ts';
+import type { JobDependencies, MemberSettings } from '../../core/rollout/reconciler/context.ts';
+import { deploymentWorkload, WORKLOADS } from '../../core/workloads/index.ts';
+import { CLUSTER_CHECKS } from '../../preflight/rules/index.ts';
+import type { Adapters } from '../../releases/commands/dispatch.ts';
+import { isReleaseSpec } from '../../releases/commands/dispatch.ts';
+import { EXTERNAL_CONTROLLERS } from '../../releases/controllers/adapters/index.ts';
+import { type Application, createApplication } from '../../releases/whole-release/application.ts';
+import { getParsedSpec, loadConfigurationForControllerMode, loadMemberConfiguration } from './configure.ts';
+import { withMaskedArguments, withMaskedSavedState, withRegisteredObjects } from './exits.ts';
+import { readCredentialFile } from './files/job-file.ts';
+import type { Invocation } from './invocation.ts';
+import { createInputRedactor, type ReportingContext, reportOtherJobsRolloutToGitHub } from './reporting.ts';
+
+/** The spec fields that releases and control commands, such as `abort`, have in common. */
+type CommonSpec = Pick<
+  Spec | ControlSpec,
+  'application' | 'command' | 'namespace' | 'deployment' | 'group' | 'podLogs' | 'sources'
+> &
+  Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
+
+export const generateRandomToken = (): string => randomBytes(12).toString('hex');
+
+export const connectToCluster = (
+  run: Invocation,
+  { settings, earlyWarnings }: Pick<ReportingContext, 'settings' | 'earlyWarnings'>,
+  holder: string,
+): ReturnType<typeof createClusterClient> => {
+  const { environment, log } = run;
+  const connection = (run.connect ?? createClusterClient)({
+    kubeconfig: settings.kubeconfig,
+    context: settings.context,
+    environment,
+    // The User-Agent includes a hash of the lock holder's id, to distinguish runs in the API server's audit log. The id
+    // itself stays secret, because it proves ownership of the lock.
+    userAgent: `canary-rollout/${computeShortHash(holder)}`,
+    findProxy: (url) => findProxyForUrl(url, environment),
+  });
+  // The connection error is redacted because it quotes the `context` input, which may hold a misplaced secret.
+  if (!connection.ok)
+    return problem({ ...connection.problem, message: createInputRedactor(run)(connection.problem.message) });
+  log.headline(`canary-rollout: ${connection.value.chosenBy}`);
+  earlyWarnings.warn(connection.value.warnings);
+  const logDelete = (text: string): void =>
+    log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
+  return ok(withRegisteredObjects(withGuardedDeletes(connection.value, logDelete), run.secrets));
+};
+
+export interface RunIds {
+  readonly holder: string;
+  readonly rolloutId: string;
+}
+
+/**
+ * Builds the `Host`, through which a command accesses the log, files, identity and reporters of the GitHub Action or
+ * the CLI.
+ */
+export const createCommandHost = (
+  run: Invocation,
+  reporting: ReportingContext,
+  spec: Spec | ControlSpec,
+  cluster: Cluster,
+  ids: RunIds,
+): Host => {
+  reporting.onConnected(cluster);
+  const exits: Pick<Host, 'log' | 'reporters'> = {
+    log: {
+      entry: (entry) => {
+        reporting.journal.add(entry);
+        run.log.entry(entry);
+      },
+      warning: run.log.warning,
+    },
+    reporters: {
+      progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
+      reportOther: (rollout) => reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
+      notifier: reporting.notifier,
+      ...(run.watch && { watch: run.watch }),
+    },
+  };
+  return {
+    ...withMaskedArguments(exits, run.secrets),
+    cancelled: run.cancelled,
+    files: {
+      readForController: () => getParsedSpec(loadConfigurationForControllerMode(run, 'followed')),
+      saveRun: (savedRun) => run.post?.saveRun(savedRun),
+    },
+    identity: {
+      run: { ...toSavedWorkflowRunInfo(run.context), ...reporting.fleet.savedSettings },
+      holder: { id: ids.holder, runUrl: run.context.runUrl },
+      rolloutId: ids.rolloutId,
+    },
+  };
+};
+
+export const createCommandAdapters = (
+  run: Invocation,
+  reporting: ReportingContext,
+  spec: CommonSpec,
+  cluster: ConnectedCluster,
+): Adapters => ({
+  cluster,
+  routers,
+  refused: UNSUPPORTED_ROUTERS,
+  checks: CLUSTER_CHECKS,
+  workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
+  workloads: WORKLOADS,
+  controllers: EXTERNAL_CONTROLLERS,
+  files: createHelmOrApplyAdapter(run, spec, cluster),
+  ...createDeploymentAdapters(run, spec, cluster),
+  findMemberSettings: createMemberSettingsLookup(run, spec, cluster),
+  presets: PRESETS,
+  ...createWorkflowDependencies(run, reporting),
+  clock: systemClock,
+  openStateStore: (target) => withMaskedSavedState(openRolloutStateStore(cluster, target), run.secrets),
+  listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
+});
+
+const createDeploymentAdapters = (
+  run: Invocation,
+  spec: CommonSpec,
+  cluster: ConnectedCluster,
+): MemberSettings['adapters'] => ({
+  // The watchdog Job's settings come from the inputs, and never from the rollout's saved state. People who cannot
+  // change the workflow may still be able to write that state.
+  watchdog: createJobWatchdog(spec.watchdog ?? null),
+  jobs: spec.jobs ?? [],
+  load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),
+  source: createMetricsSource(run, spec, cluster),
+  readsLogs: spec.podLogs !== 'off',
+});
+
+export const describeMetricSourceNeeds = (
+  spec: Spec | ControlSpec,
+  cluster: Cluster,
+): Pick<MemberSettings, 'sourcePermissions' | 'sourceNotices'> => {
+  if (!isReleaseSpec(spec)) return { sourcePermissions: [], sourceNotices: [] };
+  const namespace = spec.namespace ?? cluster.defaultNamespace;
+  return {
+    sourcePermissions: [
+      ...listMetricsProviderPermissions(spec.sources),
+      ...listWebAndExternalMetricPermissions(spec, namespace),
+    ],
+    sourceNotices: listMetricsProviderNotices(spec.sources, namespace),
+  };
+};
+
+/** The settings are cached, because a metrics provider keeps what pre-flight has learned about the service. */
+const createMemberSettingsLookup = (
+  run: Invocation,
+  { command, group, deployment: firstDeployment }: CommonSpec,
+  cluster: ConnectedCluster,
+): ((deployment: string) => MemberSettings | null) => {
+  const settingsByName = new Map<string, MemberSettings>();
+  return (deployment) => {
+    const cached = settingsByName.get(deployment);
+    if (cached !== undefined) return cached;
+    const isAddedByRollback = command === 'rollback' && !(group ?? [firstDeployment]).includes(deployment);
+    const spec = getParsedSpec(loadMemberConfiguration(run, deployment, isAddedByRollback));
+    if (spec === null) return null;
+    const settings = {
+      spec: { ...spec, ...(group && { group }) },
+      adapters: createDeploymentAdapters(run, spec, cluster),
+      ...describeMetricSourceNeeds(spec, cluster),
+    };
+    settingsByName.set(deployment, settings);
+    return settings;
+  };
+};
+
+export const createHelmOrApplyAdapter = (
+  { context, environment, namedPaths = [], log, secrets }: Invocation,
+  spec: CommonSpec,
+  cluster: ConnectedCluster,
+): Application =>
+  createApplication({
+    cluster,
+    clock: systemClock,
+    spec: spec.application,
+    secrets,
+    context: cluster.context,
+    tools: createLocalTools({
+      workspace: context.workspace ?? process.cwd(),
+      temporary: context.temporary,
+      environment,
+      namedPaths,
+      exportKubeconfig: cluster.exportKubeconfig,
+    }),
+    // Errors passed to `logOnly` go only to the job log. They bypass the rollout's event journal, whose entries are
+    // repeated in reports.
+    logOnly: (text) => log.entry({ at: systemClock.now(), group: 'Application', level: 'error', text }),
+  });
+
+const createWorkflowDependencies = (
+  { context, environment }: Invocation,
+  { github }: ReportingContext,
+): Pick<JobDependencies, 'workflows'> => {
+  const { apiUrl, repository } = context;
+  if (github === null || repository === null) return {};
+  const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
+  const ref = readDispatchableRef(environment);
+  return {
+    workflows: createWorkflowsClient({ client: github, apiUrl, serverUrl, repository, ref, parse: parseWorkflowFile }),
+  };
+};
+
+const createMetricsSource = (
+  { environment, mask }: Invocation,
+  { sources }: CommonSpec,
+  cluster: Cluster,
+): JobDependencies['source'] => {
+  const { credentialEnds, ...authenticators } = createAuthenticators({
+    http: createHttpClient({ environment }),
+    clock: systemClock,
+    environment,
+    readFile: readCredentialFile,
+    mask,
+  });
+  const source = createMetricsProvider(sources, { ...authenticators, cluster, clock: systemClock });
+  const scrapingSource = source && withDirectScrape(source, sources, { cluster, clock: systemClock });
+  return {
+    ...withWebAndExternalMetrics(scrapingSource, { ...authenticators, web: sources.web, cluster, clock: systemClock }),
+    credentialEnds,
+  };
+};
+
+const openRolloutStateStore = (cluster: Cluster, { namespace, deployment }: OpenRollout): StateStore =>
+  createStateStore({
+    cluster,
+    namespace,
+    deployment,
+    clock: systemClock,
+    randomToken: generateRandomToken,
+    routeKinds: routers.flatMap(({ kinds }) => kinds),
+  });

@@ -1,0 +1,122 @@
+// Decides whether the workflow releases an image, a Helm chart or manifests.
+
+import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
+import { createLocalTools } from '../../../adapters/system/tools.ts';
+import { stripImageTagAndDigest } from '../../../base/kube/objects/image-name.ts';
+import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { describeManagingTool, findManagingTool } from '../../../base/kube/objects/owner.ts';
+import { ok, problem, type Result } from '../../../base/util/units.ts';
+import { formatWorkflowExpression } from '../../../config/inputs/input-definition.ts';
+import { readLastAppliedConfig } from '../../../releases/whole-release/objects/apply.ts';
+import type { SourceReader } from '../../../releases/whole-release/source-reader.ts';
+import type { CliContext } from '../subcommand.ts';
+import { hasCommitSha, replaceWorkflowExpressions } from '../workflow-steps.ts';
+import { getImageTag } from './app-images.ts';
+import { discoverHelmRelease } from './find-helm-release.ts';
+import { discoverKustomization, readAppManifests, setUpManifestRelease } from './find-manifests.ts';
+import { findHelmReleaseName, listMainImages, selectAppImage } from './find-workload.ts';
+import type { ReleaseSetup, RunningApp } from './release-setup.ts';
+import type { StopReason } from './shared.ts';
+
+const NO_SETUP: ReleaseSetup = { inputs: {}, deployments: [], repositories: [], acceptsDigest: false, guesses: [] };
+
+const createSourceReader = ({ workspace, run, terminal }: CliContext, cluster: ConnectedCluster): SourceReader => {
+  const { environment, namedPaths = [], secrets } = run;
+  const { exportKubeconfig } = cluster;
+  return {
+    secrets,
+    tools: createLocalTools({ workspace, temporary: null, environment, namedPaths, exportKubeconfig }),
+    logToolError: (tool, error) => terminal.err(`${tool} failed: ${secrets.hideInToolError(error)}`, 'red'),
+  };
+};
+
+const setUpImageRelease = (images: string): ReleaseSetup => {
+  const repositories = replaceWorkflowExpressions(images, 'tag')
+    .split(/[\s,]+/)
+    .map(stripImageTagAndDigest);
+  const withTag = (tag: string): string => repositories.map((repository) => `${repository}:${tag}`).join(',');
+  return {
+    ...NO_SETUP,
+    inputs: { image: withTag(formatWorkflowExpression('github.sha')) },
+    localInputs: { image: withTag('next') },
+    repositories,
+    acceptsDigest: true,
+  };
+};
+
+const setUpGivenHelmCommand = ({ deployment, neighbours, image }: RunningApp, helm: string): ReleaseSetup => {
+  const release = findHelmReleaseName(deployment);
+  return {
+    ...NO_SETUP,
+    inputs: { helm },
+    localInputs: { helm: replaceWorkflowExpressions(helm, getImageTag(image)) },
+    deployments: neighbours.filter((other) => release !== null && findHelmReleaseName(other) === release),
+    repositories: hasCommitSha(helm) ? [stripImageTagAndDigest(image)] : [],
+  };
+};
+
+const setUpGivenManifests = async (cli: CliContext, app: RunningApp, apply: string): Promise<ReleaseSetup> => {
+  const manifests = await readAppManifests(app, apply.split(/\s*[,\n]\s*/));
+  if (manifests.ok) return setUpManifestRelease(cli, app, manifests.value);
+  // An earlier step of the workflow may generate the files.
+  cli.run.log.warning(manifests.problem);
+  return NO_SETUP;
+};
+
+/** Falls back to a release of only the image, with a warning, if the chart or the kustomization is not found. */
+const discoverDeployTool = async (cli: CliContext, app: RunningApp): Promise<Result<ReleaseSetup, StopReason>> => {
+  const imageSetup = setUpImageRelease(app.image);
+  const fallBack = (risk: string, advice: string): Result<ReleaseSetup, never> => {
+    cli.run.log.warning(`${risk}\n${advice}`);
+    return ok({ ...imageSetup, comment: risk });
+  };
+  const release = findHelmReleaseName(app.deployment);
+  if (cli.options['chart'] !== undefined || cli.options['values'] !== undefined) {
+    if (release === null) return problem('--chart and --values need a Deployment that `helm install` created');
+    return discoverHelmRelease(cli, app, release);
+  }
+  const owner = findManagingTool(app.deployment, [['f:spec', 'f:template']]);
+  if (release === null && owner !== null)
+    return fallBack(
+      `The Deployment is managed by ${describeManagingTool(owner)}, which may undo a release of only the image.`,
+      'See docs/guides/gitops.md for `until: promotion`',
+    );
+
+  const setup = release === null ? await discoverKustomization(cli, app) : await discoverHelmRelease(cli, app, release);
+  if (!setup.ok) {
+    if (typeof setup.problem !== 'string') return setup;
+    const command = release === null ? 'kubectl apply -k' : `helm upgrade ${release}`;
+    const risk = `The workflow releases only the image, so the next \`${command}\` restores the old one.`;
+    return fallBack(risk, `${setup.problem}\nThen run \`${cli.name} init\` again with --force`);
+  }
+  if (setup.value !== null) return ok(setup.value);
+  if (readLastAppliedConfig(app.deployment) === null) return ok(imageSetup);
+  const guess = 'Only the image is released, and `kubectl apply` would undo that. --apply PATH releases your manifests';
+  return ok({ ...imageSetup, guesses: [guess] });
+};
+
+export const discoverReleaseSetup = async (
+  cli: CliContext,
+  cluster: ConnectedCluster,
+  deployment: KubeObject,
+  neighbours: readonly KubeObject[],
+): Promise<Result<ReleaseSetup, StopReason>> => {
+  const { values } = cli.run.inputs;
+  const { image, helm, apply, manifest } = values;
+  if (image !== undefined) return ok(setUpImageRelease(image));
+  if (manifest !== undefined) return ok(NO_SETUP);
+  const { namespace = cluster.defaultNamespace } = deployment.metadata;
+  const [mainImage = ''] = listMainImages(deployment);
+  const app = { ...createSourceReader(cli, cluster), namespace, deployment, neighbours, image: mainImage };
+  if (helm !== undefined) return ok(setUpGivenHelmCommand(app, helm));
+  if (apply !== undefined) return ok(await setUpGivenManifests(cli, app, apply));
+
+  // Without a terminal, the only answer would be `--image`, which turns a Helm release into a release of the image.
+  const isFirstImageAssumed = !cli.terminal.isInteractive && findHelmReleaseName(deployment) !== null;
+  const appImage = isFirstImageAssumed ? ok(mainImage) : await selectAppImage(cli, deployment);
+  if (!appImage.ok) return appImage;
+  const needsImage = 'followers' in values || 'canary-deployment' in values || values['until'] === 'promotion';
+  return needsImage
+    ? ok(setUpImageRelease(appImage.value))
+    : discoverDeployTool(cli, { ...app, image: appImage.value });
+};

@@ -1,0 +1,106 @@
+// Prints a run's outcome, either as the report in plain text or as the `result` output in JSON.
+
+import { createJobSummaryWriter } from '../../adapters/github/reporters.ts';
+import { systemClock } from '../../adapters/system/clock.ts';
+import type { Finding } from '../../base/findings/finding.ts';
+import type { RunOutcome } from '../../base/model/outcome.ts';
+import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
+import { findInputDefinition } from '../../config/inputs/inputs.ts';
+import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { buildReportDocument, type ReportOptions, renderJobSummary } from '../../report/comment.ts';
+import { renderReportDocument, SUMMARY_SIZE_LIMIT } from '../../report/document.ts';
+import { inlineTextToPlain } from '../../report/inline.ts';
+import { markdownToPlainText } from '../../report/plain-text.ts';
+import { buildResultOutput, type ResultJson } from '../../report/result.ts';
+import type { ReportingContext } from '../bootstrap/reporting.ts';
+import type { CliContext } from './subcommand.ts';
+import { rewordMessageForCli } from './wording.ts';
+
+/** The CLI is installed without the manual, so reports link to its pages. */
+const MANUAL_BASE_URL = 'https://github.com/OWNER/canary-rollout/blob/v1';
+
+export const isJsonOutput = ({ options }: CliContext): boolean => options['output'] === 'json';
+
+export const buildResultJson = ({ outcome }: JobResult, reporting?: ReportingContext): ResultJson =>
+  buildResultOutput(outcome, reporting?.clusterLabel.cluster, reporting?.earlyWarnings.logged);
+
+/** In the CLI, an error in an input is attributed to the input's flag, such as `--weights`. */
+const withCliFlagNamesInFindings = (outcome: RunOutcome): RunOutcome => {
+  if (outcome.kind !== 'rejected') return outcome;
+  const withFlagLocation = (finding: Finding): Finding =>
+    finding.at !== undefined && findInputDefinition(finding.at.file) !== null
+      ? { ...finding, where: `--${finding.where}` }
+      : finding;
+  return { ...outcome, findings: outcome.findings.map(withFlagLocation) };
+};
+
+const buildCliReportOptions = ({ pods }: JobResult, reporting?: ReportingContext): ReportOptions => ({
+  ...reporting?.clusterLabel,
+  now: systemClock.now(),
+  journal: [],
+  pods,
+  podLines: true,
+  actionUrl: MANUAL_BASE_URL,
+});
+
+/** Helps somebody on call, whose terminal is outside the app's repository, to find a rollout. */
+const suggestWhereToLook = (outcome: RunOutcome, program: string, command: string): string | null => {
+  if (!['status', 'abort', 'pause', 'resume', 'promote'].includes(command)) return null;
+  const listAll = `\`${program} status -A\` lists the rollouts of all namespaces`;
+  if ('searched' in outcome) return outcome.searched.namespace === '*' ? null : listAll;
+  const lacksDeployment = outcome.kind === 'rejected' && outcome.findings.some(({ at }) => at?.file === 'deployment');
+  return lacksDeployment ? `${listAll}. Then run \`${program} ${command} NAME -n NAMESPACE\`` : null;
+};
+
+/** Report sections that are collapsed in a pull request comment are printed only with `--verbose`. */
+export const formatTerminalReport = (
+  { name, options, run }: CliContext,
+  runResult: JobResult,
+  reporting?: ReportingContext,
+): string => {
+  const report = buildReportDocument(
+    withCliFlagNamesInFindings(runResult.outcome),
+    buildCliReportOptions(runResult, reporting),
+  );
+  const sections = report.sections.filter(({ title }) => title === null || options['verbose'] === true);
+  const text = markdownToPlainText(
+    rewordMessageForCli(renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT), name),
+  );
+  const hiddenTitles = report.sections
+    .filter((section) => !sections.includes(section))
+    .map(({ title }) => title)
+    .filter((title) => title !== null)
+    .map((title) => inlineTextToPlain(title));
+  const hint = suggestWhereToLook(runResult.outcome, name, run.inputs.values['command'] ?? '');
+  if (hint !== null) return `${text}\n\n${hint}`;
+  const canRepeat = runResult.outcome.kind !== 'finished';
+  return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(' · ')}` : text;
+};
+
+/**
+ * Saves the full report to a file, because the terminal shows all of it only with `--verbose`. A finished rollout
+ * cannot be repeated with that flag, and its deleted pods cannot be inspected.
+ */
+export const saveFullReport = async (
+  cli: CliContext,
+  runResult: JobResult,
+  reporting: ReportingContext,
+): Promise<void> => {
+  const { context, log } = cli.run;
+  const file = createJobSummaryWriter({ context: { ...context, summaryPath: null }, warn: log.warning });
+  await file.write(
+    renderJobSummary(runResult.outcome, {
+      ...buildCliReportOptions(runResult, reporting),
+      journal: reporting.journal.entries(),
+    }),
+  );
+  if (file.path() !== null) cli.terminal.err(`\nFull report: ${file.path()}`, 'dim');
+};
+
+/** Prints the outcome to stdout. The text report of a rejection is an error message, so it goes to stderr. */
+export const printOutcome = (cli: CliContext, runResult: JobResult, reporting?: ReportingContext): void => {
+  const { out, err } = cli.terminal;
+  if (isJsonOutput(cli)) out(toLogSafeJson(buildResultJson(runResult, reporting), 2));
+  else if (runResult.outcome.kind === 'rejected') err(formatTerminalReport(cli, runResult, reporting));
+  else out(formatTerminalReport(cli, runResult, reporting));
+};

@@ -1,0 +1,81 @@
+// Runs the CLI subcommands that can change a rollout.
+
+import { confirm } from '@clack/prompts';
+import { formatWarningText } from '../../base/findings/finding.ts';
+import type { JournalEntry } from '../../base/model/journal.ts';
+import type { RunOutcome } from '../../base/model/outcome.ts';
+import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
+import type { RunIds } from '../bootstrap/compose.ts';
+import { executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';
+import { EXIT_CODES } from './exit-codes.ts';
+import { withInputValues } from './invocation.ts';
+import { createLiveView } from './live.ts';
+import { getCliExitCode } from './outcome-exit-code.ts';
+import { formatTerminalReport, isJsonOutput, printOutcome, saveFullReport } from './print.ts';
+import type { CliContext } from './subcommand.ts';
+
+/** The pre-flight warnings are already on the screen, from the plan or the log. The full report still has them. */
+const withoutPreflightWarnings = (result: JobResult, journal: readonly JournalEntry[]): JobResult => {
+  const { outcome } = result;
+  if (outcome.kind !== 'finished') return result;
+  const loggedTexts = journal.filter(({ group }) => group === 'Prepare').map(({ text }) => text);
+  const warnings = outcome.rollout.warnings.filter((text) => !loggedTexts.includes(text));
+  return { ...result, outcome: { ...outcome, rollout: { ...outcome.rollout, warnings } } };
+};
+
+/** Keeps the log from repeating the warnings of a plan that the user has just confirmed. */
+const withoutPlanWarningsInLog = (cli: CliContext, planOutcome: RunOutcome): CliContext => {
+  const shownTexts = planOutcome.kind === 'planned' ? planOutcome.details.findings.map(formatWarningText) : [];
+  const { log } = cli.run;
+  const logEntry = (entry: JournalEntry): void => {
+    if (entry.level !== 'warning' || !shownTexts.includes(entry.text)) log.entry(entry);
+  };
+  return { ...cli, run: { ...cli.run, log: { ...log, entry: logEntry } } };
+};
+
+export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = generateRunIds()): Promise<number> => {
+  const { watch, stop } = createLiveView(cli);
+  const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, watch }, ids).finally(stop);
+  const hasRun = reporting.journal.entries().length > 0;
+  if (hasRun) cli.terminal.err('');
+  const sharesScreenWithLog = cli.terminal.isLive && !isJsonOutput(cli);
+  printOutcome(
+    cli,
+    sharesScreenWithLog ? withoutPreflightWarnings(result, reporting.journal.entries()) : result,
+    reporting,
+  );
+  if (hasRun) await saveFullReport(cli, result, reporting);
+  await reporting.timeouts.withShortTimeouts(() =>
+    reporting.reports.conclude(result.outcome, reporting.journal.entries(), result.pods),
+  );
+  // For the `abort` subcommand, an aborted rollout is a success.
+  return getCliExitCode(result.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
+};
+
+export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => {
+  const { run, terminal, name } = cli;
+  if (cli.options['yes'] === true) return runRolloutSubcommand(cli);
+  if (!terminal.isInteractive) {
+    terminal.err(`Error: There is no terminal to confirm the release. Add --yes, or use \`${name} plan\``, 'red');
+    return EXIT_CODES.rejected;
+  }
+  const ids = generateRunIds();
+  const { result, reporting } = await executeActionOrCliCommand(withInputValues(run, { command: 'plan' }), ids);
+  // `plan` is rejected if another rollout is open, but `run` can still proceed. It waits for that rollout, resumes it
+  // or rolls it back.
+  if (getOutcomeStatus(result.outcome) !== 'planned' && getOutcomeReason(result.outcome).code !== 'lock-held') {
+    printOutcome(cli, result, reporting);
+    return getCliExitCode(result.outcome, true);
+  }
+  terminal.err(formatTerminalReport(cli, result, reporting));
+  const confirmation = await confirm({
+    message: 'Start the rollout?',
+    initialValue: false,
+    output: process.stderr,
+    signal: run.cancelled,
+  });
+  if (confirmation === true) return runRolloutSubcommand(withoutPlanWarningsInLog(cli, result.outcome), ids);
+  terminal.err('Nothing was changed');
+  return confirmation === false ? EXIT_CODES.rejected : EXIT_CODES.interrupted;
+};

@@ -1,0 +1,85 @@
+// The CLI's terminal output. Results go to stdout, and progress, warnings and prompts go to stderr.
+
+import { styleText } from 'node:util';
+import { createLogUpdate } from 'log-update';
+import type { EnvironmentVariables } from '../../base/ports/host.ts';
+import { createSecretFragmentRedactor } from '../../base/util/redact.ts';
+import { escapeWorkflowCommands } from '../../base/util/workflow-commands.ts';
+import { isOrdinaryWord } from '../../config/secrets/known-values.ts';
+import { selectSecretsForSubstringMasking } from '../../config/secrets/secrets.ts';
+import { revealInvisibleCharacters } from '../../report/escape.ts';
+
+export type TerminalStyle = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
+export type Colorize = (style: TerminalStyle, text: string) => string;
+
+export interface Terminal {
+  /** True if stdin and stderr are terminals, so that the user can be prompted. */
+  readonly isInteractive: boolean;
+  /** True if stdout and stderr are terminals that can redraw the live view, and the `CI` variable is not set. */
+  readonly isLive: boolean;
+  /** Writes a line to stdout, without secrets, control characters or workflow commands. */
+  readonly out: (text: string, style?: TerminalStyle) => void;
+  /** Writes a sanitised line to stderr, above the live view. */
+  readonly err: (text: string, style?: TerminalStyle) => void;
+  /**
+   * Draws the live view on stderr, or removes it if `frame` is null. Secrets are masked, but control characters are not
+   * escaped.
+   */
+  readonly draw: (frame: string | null) => void;
+  /** Colours text for the live view. */
+  readonly paint: Colorize;
+  readonly mask: (secrets: readonly string[]) => void;
+}
+
+/** Any non-empty value of NO_COLOR disables colour: https://no-color.org */
+const createColorizer = (stream: NodeJS.WriteStream, environment: EnvironmentVariables): Colorize =>
+  stream.isTTY && !environment['NO_COLOR'] && environment['TERM'] !== 'dumb'
+    ? (style, text) => styleText(style, text, { validateStream: false })
+    : (_, text) => text;
+
+/**
+ * No GitHub runner masks the CLI's output, so the secrets in its inputs are redacted here. A word such as `true` is left
+ * to `front-ends/bootstrap/exits.ts`, because replacing it here would break JSON output.
+ */
+const createSecretRedactor = (secrets: readonly string[]): ((text: string) => string) => {
+  const longestFirst = secrets.filter((secret) => !isOrdinaryWord(secret)).sort((a, b) => b.length - a.length);
+  const redactFragments = createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets));
+  return (text) => redactFragments(longestFirst.reduce((rest, secret) => rest.replaceAll(secret, '***'), text));
+};
+
+export const createTerminal = (environment: EnvironmentVariables): Terminal => {
+  const { stdin, stdout, stderr } = process;
+  // The live view is created with its first frame, because its library is slow to load.
+  let view: ReturnType<typeof createLogUpdate> | undefined;
+  const secrets = new Set<string>();
+  let redact = createSecretRedactor([]);
+  let currentFrame: string | null = null;
+  const createLineWriter = (stream: NodeJS.WriteStream): Terminal['out'] => {
+    const paint = createColorizer(stream, environment);
+    return (text, style) => {
+      const safeText = escapeWorkflowCommands(revealInvisibleCharacters(redact(text)));
+      if (currentFrame !== null) view?.clear();
+      stream.write(`${style === undefined ? safeText : paint(style, safeText)}\n`);
+      if (currentFrame !== null) view?.(currentFrame);
+    };
+  };
+  return {
+    isInteractive: stdin.isTTY === true && stderr.isTTY === true,
+    isLive: stdout.isTTY === true && stderr.isTTY === true && environment['TERM'] !== 'dumb' && !environment['CI'],
+    out: createLineWriter(stdout),
+    err: createLineWriter(stderr),
+    draw: (frame) => {
+      if (frame === null && currentFrame !== null) view?.clear();
+      currentFrame = frame === null ? null : redact(frame);
+      if (currentFrame === null) return;
+      view ??= createLogUpdate(stderr, { showCursor: true });
+      view(currentFrame);
+    },
+    paint: createColorizer(stderr, environment),
+    mask: (newSecrets) => {
+      const previousCount = secrets.size;
+      for (const secret of newSecrets) if (secret.trim() !== '') secrets.add(secret.trim());
+      if (secrets.size > previousCount) redact = createSecretRedactor([...secrets]);
+    },
+  };
+};

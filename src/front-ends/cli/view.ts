@@ -1,0 +1,191 @@
+// Renders the live view of one rollout.
+
+import type { RolloutEntry } from '../../base/model/outcome.ts';
+import type { Rollout, StepMetric, StepRecord } from '../../base/model/rollout.ts';
+import { formatNumber, formatRate, formatWeight } from '../../base/util/format.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../base/util/units.ts';
+import { hasStepPassedWithoutData } from '../../core/rollout/machine/steps.ts';
+import { toSafeSingleLine } from '../../report/escape.ts';
+import { buildReportHeadline } from '../../report/headline.ts';
+import { inlineTextToPlain } from '../../report/inline.ts';
+import { formatMetricValue } from '../../report/numbers.ts';
+import { buildControlCommandHeadline, isRolloutOrphaned } from '../../report/overview.ts';
+import { markdownToPlainText } from '../../report/plain-text.ts';
+import { formatLatencyQuantile } from '../../report/responses.ts';
+import { renderRolloutNameAndVersionsLine } from '../../report/sections.ts';
+import {
+  formatCohortOrMirrorSuffix,
+  getLatestStepRecord,
+  getNewVersionTrafficShare,
+  listMetricColumns,
+} from '../../report/subject.ts';
+import { formatStepDuration } from '../../report/table.ts';
+import type { Colorize, TerminalStyle } from './terminal.ts';
+
+const TRAFFIC_BAR_WIDTH = 30;
+const MAX_NAME_LENGTH = 40;
+const VERSIONS = ['canary', 'stable'] as const;
+const UNKNOWN_VALUE = '–';
+
+const formatTrafficBar = (rollout: Rollout, paint: Colorize): string => {
+  const share = getNewVersionTrafficShare(rollout);
+  if (share === null) return 'Traffic  not confirmed yet';
+  const filledCells = Math.ceil((share / ALL_TRAFFIC) * TRAFFIC_BAR_WIDTH);
+  const bar = paint('yellow', '█'.repeat(filledCells)) + paint('dim', '░'.repeat(TRAFFIC_BAR_WIDTH - filledCells));
+  return `Traffic  ${bar}  ${formatWeight(share)} on the new version`;
+};
+
+const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [TerminalStyle, string]>> = {
+  running: ['yellow', '●'],
+  passed: ['green', '✓'],
+  failed: ['red', '✗'],
+  aborted: ['red', '■'],
+  skipped: ['dim', '»'],
+};
+
+const NOT_ANALYSED_ICON: readonly [TerminalStyle, string] = ['dim', '–'];
+
+const formatStepsLine = (rollout: Rollout, now: Ms, paint: Colorize): string => {
+  const { plan, steps } = rollout;
+  const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
+    const [plannedStep, record] = [plan.steps[index], steps[index]];
+    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatCohortOrMirrorSuffix(plannedStep ?? {})}`;
+    if (record === undefined) return paint('dim', `○ ${weight}`);
+    const [style, icon] = hasStepPassedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
+    const duration = record.verdict === 'running' ? formatStepDuration(record, now) : null;
+    return paint(style, `${icon} ${weight}${duration === null ? '' : ` (${duration})`}`);
+  });
+  return `Steps    ${cells.join('  ')}`;
+};
+
+interface TableRow {
+  readonly cells: readonly string[];
+  readonly note?: readonly [TerminalStyle, string] | undefined;
+}
+
+const VERDICT_LABELS: Readonly<Record<StepMetric['verdict'], readonly [TerminalStyle, string]>> = {
+  pass: ['green', 'healthy'],
+  pending: ['dim', 'measuring'],
+  held: ['yellow', 'inconclusive'],
+  failed: ['red', 'failed'],
+  ignored: ['dim', 'not analysed'],
+};
+
+const formatMetricCell = (metric: StepMetric, version: VersionRole): string => {
+  const value = metric[version];
+  if (value === null) return UNKNOWN_VALUE;
+  const { failures, requests } = metric;
+  return failures === null || requests === null
+    ? formatMetricValue(value, metric.unit)
+    : formatRate(failures[version], requests[version]);
+};
+
+/**
+ * A latency metric counts the requests that are slower than its first histogram bound, so its label includes that
+ * bound.
+ */
+const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
+  const spec = plan.metrics.find((candidate) => candidate.name === name);
+  const shortName = toSafeSingleLine(name, MAX_NAME_LENGTH);
+  if (spec?.kind !== 'latency') return toSafeSingleLine(shortName);
+  const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
+  const boundText = bound === null ? '(mean)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
+  return toSafeSingleLine(`${shortName} ${boundText}`);
+};
+
+/**
+ * Builds a table row for each metric, with the values of the latest step. Before the first step, the rows have only
+ * names.
+ */
+const buildMetricRows = (rollout: Rollout): readonly TableRow[] =>
+  listMetricColumns(rollout).map(({ name }) => {
+    const metric = getLatestStepRecord(rollout)?.metrics.find((candidate) => candidate.name === name);
+    const values = VERSIONS.map((version) =>
+      metric === undefined ? UNKNOWN_VALUE : toSafeSingleLine(formatMetricCell(metric, version)),
+    );
+    return { cells: [formatMetricName(rollout, name), ...values], note: metric && VERDICT_LABELS[metric.verdict] };
+  });
+
+/** Shows p50 and p99 latency over the whole rollout, from the first latency metric's histogram. */
+const buildLatencyQuantileRows = ({ plan, metrics }: Rollout): readonly TableRow[] => {
+  const spec = plan.metrics.find((candidate) => candidate.kind === 'latency');
+  const counts = metrics.find(({ name }) => name === spec?.name)?.counts;
+  if (spec === undefined || counts === undefined) return [];
+  return [50, 99].map((percentile) => ({
+    cells: [
+      `latency p${percentile}`,
+      ...VERSIONS.map((version) => formatLatencyQuantile(spec, counts[version], percentile / 100) ?? UNKNOWN_VALUE),
+    ],
+  }));
+};
+
+const buildPodRows = ({ observation, pods }: Rollout): readonly TableRow[] => {
+  const podStatuses = VERSIONS.map((version) => observation?.[version] ?? null);
+  const failure = podStatuses.map((podStatus) => podStatus?.failure).find((reason) => reason !== undefined);
+  const readyRow: TableRow = {
+    cells: [
+      'pods ready',
+      ...podStatuses.map((podStatus) =>
+        podStatus === null ? UNKNOWN_VALUE : `${podStatus.ready}/${podStatus.replicas}`,
+      ),
+    ],
+    note: failure === undefined ? undefined : ['red', toSafeSingleLine(failure, MAX_NAME_LENGTH)],
+  };
+  if (pods === undefined) return [readyRow];
+  return [readyRow, { cells: ['restarts', ...VERSIONS.map((version) => `${pods[version].restarts}`)] }];
+};
+
+/**
+ * The minimum width of the live view's canary and stable columns. It fits `0.089% (8/9,000)`, so that the columns do
+ * not shift as the counts grow.
+ */
+const VALUE_COLUMN_WIDTH = 16;
+
+const formatComparisonTable = (title: string, rows: readonly TableRow[], paint: Colorize): readonly string[] => {
+  const allRows: readonly TableRow[] = [{ cells: [title, 'CANARY', 'STABLE'] }, ...rows];
+  const getColumnWidth = (column: number): number =>
+    Math.max(column === 0 ? 0 : VALUE_COLUMN_WIDTH, ...allRows.map(({ cells }) => cells[column]?.length ?? 0));
+  return allRows.map(({ cells, note }, index) => {
+    const line = cells.map((cell, column) => cell.padEnd(getColumnWidth(column))).join('  ');
+    if (index === 0) return paint('dim', line.trimEnd());
+    return note === undefined ? line.trimEnd() : `${line}  ${paint(...note)}`;
+  });
+};
+
+const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): readonly string[] => [
+  paint('dim', markdownToPlainText(renderRolloutNameAndVersionsLine(rollout, now))),
+  '',
+  formatTrafficBar(rollout, paint),
+  formatStepsLine(rollout, now, paint),
+  '',
+  ...formatComparisonTable(
+    getLatestStepRecord(rollout)?.endedAt == null ? '' : 'LAST STEP',
+    [...buildMetricRows(rollout), ...buildLatencyQuantileRows(rollout), ...buildPodRows(rollout)],
+    paint,
+  ),
+];
+
+const formatRolloutTitle = (rollout: Rollout, now: Ms): string =>
+  inlineTextToPlain(buildReportHeadline({ kind: rollout.finishedAt === null ? 'running' : 'finished', rollout }, now));
+
+export const renderRolloutView = (rollout: Rollout, now: Ms, paint: Colorize): string =>
+  [paint('bold', formatRolloutTitle(rollout, now)), ...formatRolloutViewBody(rollout, now, paint)].join('\n');
+
+/** If no process is running the rollout, its saved state may be stale, so the title marks it as orphaned. */
+export const formatStatusEntryTitle = (entry: RolloutEntry, now: Ms): string => {
+  if (entry.rollout !== null && !isRolloutOrphaned(entry) && !entry.seemsLost)
+    return formatRolloutTitle(entry.rollout, now);
+  const reason = { code: 'listed', text: '', metric: null } as const;
+  const line = inlineTextToPlain(
+    buildControlCommandHeadline({ kind: 'accepted', reason, rollouts: [entry], failed: false }, now),
+  );
+  if (entry.seemsLost) return `${line}. Its run does not respond`;
+  return entry.rollout === null ? line : `${line}. Orphaned: no process is running it. \`sweep\` recovers it`;
+};
+
+export const renderStatusEntry = (entry: RolloutEntry, now: Ms, paint: Colorize): string => {
+  const lines = [paint('bold', formatStatusEntryTitle(entry, now))];
+  if (entry.note !== null) lines.push(toSafeSingleLine(entry.note));
+  if (entry.rollout !== null) lines.push(...formatRolloutViewBody(entry.rollout, now, paint));
+  return lines.join('\n');
+};

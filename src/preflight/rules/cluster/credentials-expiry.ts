@@ -1,0 +1,76 @@
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { withRollbackRisk } from '../../../base/findings/rollback-risk.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
+import { formatDuration } from '../../../base/util/format.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import { estimateMinRolloutDuration } from '../../../core/rollout/machine/make-plan.ts';
+
+const CREDENTIALS_EXPIRY_ADVICE =
+  'Use longer-lived credentials (`kubectl create token NAME --duration=…` for a ServiceAccount) or credentials that refresh (an `exec` plugin or a `tokenFile` in the kubeconfig), or shorten the rollout.';
+
+/**
+ * Reports cluster credentials that expire during the rollout, which makes a rollback impossible. `expiresAt` is in
+ * epoch ms, or null if they refresh or have no known expiry. The time that pods may take to become ready is added as a
+ * margin.
+ */
+export const checkClusterCredentialsExpiry = (expiresAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
+  if (expiresAt === null) return [];
+  const remainingMs = Math.max(0, expiresAt - now);
+  const requiredMs = estimateMinRolloutDuration(plan) + plan.timings.readyMs;
+  const expiryText = `The cluster credentials expire in ${formatRoundedDuration(remainingMs)}`;
+  if (remainingMs < requiredMs) {
+    const message = `${expiryText}, but the rollout needs about ${formatRoundedDuration(requiredMs)}. It could be neither finished nor rolled back after that.`;
+    return [createFinding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE)];
+  }
+  const { timeoutMs } = plan.timings;
+  if (remainingMs >= timeoutMs) return [];
+  const message = `${expiryText}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
+  return [
+    createFinding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE, { severity: 'warning' }),
+  ];
+};
+
+/**
+ * Reports metrics provider credentials that expire during the rollout, which would roll back a good version for lack of
+ * data.
+ *
+ * The finding is only a warning if the expiry time is estimated. For a token in a header, it is an error only if the
+ * canary analysis depends on the provider. `scrapesPods` is true if counters are also scraped directly from the pods.
+ */
+export const checkMetricsCredentialsExpiry = (
+  { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },
+  plan: Plan | null,
+  scrapesPods: boolean,
+): readonly Finding[] => {
+  if (plan === null) return [];
+  const { readyMs, timeoutMs } = plan.timings;
+  const decidingMetrics =
+    plan.judgement.mode === 'decide'
+      ? plan.metrics.filter((metric) => !metric.dryRun && metric.onNoData !== 'ignore')
+      : [];
+  const dependsOnProvider = decidingMetrics.some(({ kind }) => kind === 'measured' || !scrapesPods);
+  const findings: Finding[] = [];
+  for (const { where, at, isKnown, from, advice } of source?.credentialEnds?.() ?? []) {
+    const remainingMs = Math.max(0, at - now);
+    const requiredMs = estimateMinRolloutDuration(plan) + (from === 'login' ? readyMs : 0);
+    const timingText = isKnown
+      ? `expire in ${formatRoundedDuration(remainingMs)}`
+      : 'usually expire one hour after they are issued';
+    const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
+    if (remainingMs < requiredMs && isKnown && (from === 'login' || dependsOnProvider)) {
+      const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
+      findings.push(createFinding('provider-credentials-expiry', where, message, advice));
+      continue;
+    }
+    if (isKnown && remainingMs >= timeoutMs) continue;
+    const message = `${expiryText}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
+    const warning = createFinding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
+    findings.push(remainingMs < requiredMs && dependsOnProvider ? withRollbackRisk(warning, 'no-series') : warning);
+  }
+  return findings;
+};
+
+/** Formats a duration rounded to seconds, or to whole minutes from 10 minutes up. */
+const formatRoundedDuration = (duration: Ms): string =>
+  formatDuration(duration < 600_000 ? Math.round(duration / 1_000) * 1_000 : Math.round(duration / 60_000) * 60_000);

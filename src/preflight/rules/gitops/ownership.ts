@@ -1,0 +1,252 @@
+// Detects GitOps tools and operators that may revert the rollout's changes.
+
+import type { FieldPath } from '../../../base/kube/objects/field-managers.ts';
+import { splitJsonPointer } from '../../../base/kube/objects/json-patch.ts';
+import {
+  formatObjectRef,
+  getApiGroup,
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  toCacheKey,
+} from '../../../base/kube/objects/objects.ts';
+import {
+  describeManagingTool,
+  findManagingTool,
+  listGitOpsOwnersOfRoutes,
+  type ManagingTool,
+} from '../../../base/kube/objects/owner.ts';
+import type { Target } from '../../../base/model/target.ts';
+import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import { formatDuration } from '../../../base/util/format.ts';
+import { isStableUpdatedInPlace } from '../../../core/rollout/machine/phases/in-place.ts';
+import { getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
+import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { buildGitOpsIgnoreSnippet } from './ignore-snippets.ts';
+import { checkKeelPolicy, checkOpenShiftImageTriggers } from './image-automation.ts';
+
+const POD_TEMPLATE_PATH: FieldPath = ['f:spec', 'f:template'];
+
+/**
+ * Lists the `managedFields` paths that promotion writes on stable: each container's image, or the whole pod template.
+ */
+const listPromotedFieldPaths = ({ images, template }: Target): readonly FieldPath[] => {
+  if (template !== null) return [POD_TEMPLATE_PATH];
+  return images.map(({ container }) => [
+    ...POD_TEMPLATE_PATH,
+    'f:spec',
+    'f:containers',
+    `k:${JSON.stringify({ name: container })}`,
+    'f:image',
+  ]);
+};
+
+/** Returns the released workload if it is also the route, as a Knative Service is, and otherwise undefined. */
+const findSelfRoutingWorkloadRef = (target: Target): ObjectRef | undefined =>
+  getWorkloadKind(target).updatesStable ? undefined : target.routes[0];
+
+const findToolManagingFields = (
+  cache: ObjectCache,
+  ref: ObjectRef,
+  paths: readonly FieldPath[],
+): ManagingTool | null => {
+  const object = getCachedObject(cache, ref);
+  return object === null ? null : findManagingTool(object, paths);
+};
+
+// --- Ownership of the stable workload ---
+
+/**
+ * Describes when each GitOps tool reverts a change. The texts cover several configurations, because a managed object
+ * does not show the tool's exact settings.
+ */
+const REVERT_TIMING_BY_TOOL: Readonly<Record<Exclude<ManagingTool['tool'], 'helm'>, string>> = {
+  'argo-cd': 'at its next sync, or within seconds if self-heal is enabled',
+  kustomization: 'at its next reconciliation',
+  'helm-release': 'at its next upgrade, or earlier if `driftDetection` is enabled',
+  'config-sync': 'within seconds',
+};
+
+/**
+ * The annotations that Flux 1 sets. The two `antecedent` keys come from its Helm operator:
+ * https://github.com/fluxcd/flagger/issues/706
+ */
+const FLUX_V1_ANNOTATIONS = ['fluxcd.io/sync-checksum', 'flux.weave.works/antecedent', 'helm.fluxcd.io/antecedent'];
+
+/**
+ * Flux 1 re-applies every object from git at each sync, unless it has `fluxcd.io/ignore` (github.com/fluxcd/flux,
+ * pkg/cluster/kubernetes/sync.go). This is only a warning, because the annotation remains after Flux 1 is uninstalled.
+ */
+const checkFluxV1Ownership = ({ cache }: CheckContext, report: ReportFinding, ref: ObjectRef): void => {
+  const annotations = getCachedObject(cache, ref)?.metadata.annotations ?? {};
+  const annotation = FLUX_V1_ANNOTATIONS.find((key) => annotations[key] !== undefined);
+  if (annotation === undefined || annotations['fluxcd.io/ignore'] === 'true') return;
+  const where = formatObjectRef(ref);
+  const text = 'Flux 1 applied this object. If Flux 1 is still running, its next sync restores the old version.';
+  const advice = `Set \`until: promotion\`, and commit the version to git once the canary has passed (docs/guides/gitops.md). If Flux 1 is no longer running, remove the annotation ${annotation}.`;
+  report('flux-v1-managed', { where, message: `${where}: ${text}`, advice });
+};
+
+type OwnerReference = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
+
+/**
+ * The API groups of owners that usually exist only for garbage collection, such as a ConfigMap, a ClusterRole or a SIG
+ * Apps Application.
+ */
+const PASSIVE_OWNER_GROUPS = ['', 'rbac.authorization.k8s.io', 'app.k8s.io'];
+
+const isGarbageCollectionOnlyOwner = (owner: OwnerReference): boolean =>
+  PASSIVE_OWNER_GROUPS.includes(getApiGroup(owner));
+
+/**
+ * Reports owner references that lack `controller: true`, a field that operators often omit. The owner may exist only
+ * for garbage collection, so the `allow` input can override the error. Owners with `controller: true` are rejected
+ * earlier in pre-flight.
+ */
+const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: ReportFinding): void => {
+  // Reports an object's owner references that lack `controller: true`. If `rejectionAdvice` is null, they are only
+  // warnings.
+  const checkOwnersOf = (ref: ObjectRef, effect: string, rejectionAdvice: string | null): void => {
+    const where = formatObjectRef(ref);
+    for (const owner of getCachedObject(cache, ref)?.metadata.ownerReferences ?? []) {
+      if (owner.controller === true) continue;
+      const name = toSanitizedLine(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
+      const message = `${where} is owned by ${name}. If an operator reconciles it, ${effect}.`;
+      if (rejectionAdvice === null || isGarbageCollectionOnlyOwner(owner))
+        report('owner-reference', { where, message, severity: 'warning' });
+      else report('owner-reference', { where, message, advice: rejectionAdvice, allow: 'drift' });
+    }
+  };
+
+  const workloadRef = findSelfRoutingWorkloadRef(target);
+  if (spec.conduct.until?.kind !== 'promotion') {
+    const advice =
+      workloadRef === undefined
+        ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
+        : 'Release through the owning resource.';
+    checkOwnersOf(workloadRef ?? getDeploymentRef(target, 'stable'), 'it will undo the promotion', advice);
+  }
+  if (getWorkloadKind(target).canary === 'borrowed')
+    checkOwnersOf(
+      getDeploymentRef(target, 'canary'),
+      'it may reset the image and replicas while the canary has traffic',
+      'Use a Deployment without an owner, or remove `canary-deployment`.',
+    );
+  if (workloadRef === undefined) {
+    for (const ref of target.routes) checkOwnersOf(ref, 'it may reset the weights', null);
+  }
+};
+
+const checkGitOpsManagesStable = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, spec, target, plan } = context;
+  const workloadRef = findSelfRoutingWorkloadRef(target);
+  const ref = workloadRef ?? getDeploymentRef(target, 'stable');
+  const where = formatObjectRef(ref);
+  const owner = findToolManagingFields(cache, ref, listPromotedFieldPaths(target));
+  if (owner?.tool === 'helm') {
+    report('helm-managed', { where, message: `${where}: ${describeHelmOwnership(owner)}`, advice: HELM_ADVICE });
+    return;
+  }
+  // With `until: promotion`, the GitOps tool itself updates stable.
+  if (spec.conduct.until?.kind === 'promotion') return;
+  if (owner === null) {
+    checkFluxV1Ownership(context, report, ref);
+    return;
+  }
+  const managedPart = target.template === null ? 'image' : 'pod template';
+  const text = `its ${managedPart} is managed by ${describeManagingTool(owner)}, which would revert the promotion ${REVERT_TIMING_BY_TOOL[owner.tool]}.`;
+  const canStopAtPromotion = workloadRef === undefined && (plan === null || !isStableUpdatedInPlace(plan));
+  const advice = canStopAtPromotion
+    ? 'Set `until: promotion` to end the job when the canary has passed. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).'
+    : 'Release through git instead of this step, and let the GitOps controller update stable.';
+  report('gitops-owns-stable', { where, message: `${where}: ${text}`, advice, allow: 'drift' });
+};
+
+/**
+ * Helm's three-way merge resets the image to the chart's value at each upgrade, even if the chart did not change:
+ * https://helm.sh/docs/faq/changes_since_helm2/#improved-upgrade-strategy-3-way-strategic-merge-patches
+ */
+const describeHelmOwnership = (owner: ManagingTool): string =>
+  `it is managed by ${describeManagingTool(owner)}. After a promotion, the next \`helm upgrade\` restores the old version.`;
+
+/**
+ * The advice for a Helm-managed workload. It does not name the new image tag, because it is also shown after a
+ * rollback, when that tag was rejected.
+ */
+const HELM_ADVICE =
+  'Release the chart instead, with your `helm upgrade` and its `image.tag` in `helm` (docs/guides/helm.md). `canary-rollout init` writes that workflow, and `--tag` uses it from a terminal.';
+
+// --- Ownership of the canary, the routes and the autoscaler ---
+
+const checkGitOpsManagesCanary = ({ cache, target }: CheckContext, report: ReportFinding): void => {
+  if (getWorkloadKind(target).canary !== 'borrowed') return;
+  const ref = getDeploymentRef(target, 'canary');
+  const owner = findToolManagingFields(cache, ref, [...listPromotedFieldPaths(target), ['f:spec', 'f:replicas']]);
+  if (owner === null || owner.tool === 'helm') return;
+  const where = formatObjectRef(ref);
+  const text = `the canary is managed by ${describeManagingTool(owner)}, which may revert its image and replicas while it has traffic.`;
+  const advice = 'Configure it to ignore both fields (docs/guides/gitops.md).';
+  report('gitops-owns-canary', { where, message: `${where}: ${text}`, advice, allow: 'drift' });
+};
+
+/** Describes how a GitOps tool may revert the rollout's changes to a route, and when the rollout would notice. */
+const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: ManagingTool): string => {
+  if (target.selectors !== undefined)
+    return `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
+  const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
+  const detectionText =
+    plan?.abilities.unit === 'requests' && !plan.abilities.zeroWeightEntry
+      ? 'The canary backend is only added at the first weight, so a revert cannot be detected earlier'
+      : `Before any traffic shifts, the canary backend must stay in place${settleTime}`;
+  const timingText =
+    owner.tool === 'argo-cd' || owner.tool === 'config-sync'
+      ? `${detectionText}. If it is reverted at any time, traffic returns to stable.`
+      : `${detectionText}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
+  return `the route backends are managed by ${describeManagingTool(owner)}, which may revert the rollout's changes. ${timingText} To prevent reverts, add:`;
+};
+
+const checkGitOpsManagesRoutes = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target, fields } = context;
+  for (const { route, owner } of listGitOpsOwnersOfRoutes(cache, target.routes, fields)) {
+    const snippet = buildGitOpsIgnoreSnippet(owner, route, fields[toCacheKey(route)] ?? []);
+    if (snippet === null) continue;
+    const where = formatObjectRef(route);
+    const message = `${where}: ${describeRouteRevertRisk(context, owner)}`;
+    report('gitops-owns-route', { where, message, advice: snippet });
+  }
+};
+
+/** Converts the JSON Pointer `/spec/minReplicas` to the `managedFields` path `f:spec`, `f:minReplicas`. */
+const toManagedFieldsPath = (pointer: string): FieldPath => splitJsonPointer(pointer).map((part) => `f:${part}`);
+
+const checkGitOpsManagesAutoscaler = ({ cache, target: { autoscaler } }: CheckContext, report: ReportFinding): void => {
+  if (autoscaler === null) return;
+  const pointers = autoscaler.fields.map(({ path }) => path);
+  const owner = findToolManagingFields(cache, autoscaler.ref, pointers.map(toManagedFieldsPath));
+  if (owner === null) return;
+  const snippet = buildGitOpsIgnoreSnippet(owner, autoscaler.ref, pointers);
+  if (snippet === null) return;
+  const where = formatObjectRef(autoscaler.ref);
+  const text = `the autoscaler fields that pin stable's size are managed by ${describeManagingTool(owner)}, which may revert them. Stable could then be too small for a rollback. To prevent reverts, add:`;
+  report('gitops-owns-autoscaler', { where, message: `${where}: ${text}`, advice: snippet });
+};
+
+/**
+ * Detects tools that may revert objects to their state in git or in a Helm chart. The objects do not show whether a
+ * revert will actually happen.
+ */
+export const gitopsCheck = defineRule({
+  name: 'gitops',
+  appliesToAllWorkloads: true,
+  check: (context, report) => {
+    checkGitOpsManagesStable(context, report);
+    checkOwnerReferences(context, report);
+    checkOpenShiftImageTriggers(context, report);
+    checkKeelPolicy(context, report);
+    checkGitOpsManagesCanary(context, report);
+    checkGitOpsManagesRoutes(context, report);
+    checkGitOpsManagesAutoscaler(context, report);
+  },
+});

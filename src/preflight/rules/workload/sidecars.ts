@@ -1,0 +1,183 @@
+import { listChangedPaths } from '../../../base/kube/objects/changed-paths.ts';
+import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
+import { buildDryRunCanaryPodRequest } from '../../../core/workloads/deployment/canary/copy.ts';
+import {
+  findCurrentReplicaSet,
+  findVersionDeployment,
+  listVersionPods,
+  listVersionReplicaSets,
+} from '../../../core/workloads/deployment/canary/version-objects.ts';
+import { getControllerUid } from '../../../core/workloads/deployment/read/discovery.ts';
+import {
+  asRecordArray,
+  type Deployment,
+  listPodSpecContainers,
+  toSanitizedLine,
+} from '../../../core/workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+
+/** The parts of a pod that also exist in a pod template, and can therefore be compared with it. */
+interface PodParts {
+  readonly annotations: unknown;
+  readonly labels: unknown;
+  readonly spec: unknown;
+}
+
+/** Removes the random suffix from the name of the ServiceAccount token volume, so that pods can be compared. */
+const normalizeTokenVolumeName = (value: unknown): unknown =>
+  JSON.parse(JSON.stringify(value ?? null).replace(/\bkube-api-access-[a-z0-9]{5}\b/g, 'kube-api-access')) as unknown;
+
+/**
+ * Fills in empty `volumes`, `volumeMounts` and `env` lists where a pod spec has none. An entry that an admission
+ * webhook adds is then reported by its name, instead of as a whole new list.
+ */
+const withDefaultVolumeAndEnvLists = (spec: UnknownRecord): UnknownRecord => {
+  const withContainerLists = (containers: unknown) =>
+    asRecordArray(containers).map((container) => ({ volumeMounts: [], env: [], ...container }));
+  return {
+    volumes: [],
+    ...spec,
+    containers: withContainerLists(spec['containers']),
+    initContainers: withContainerLists(spec['initContainers']),
+  };
+};
+
+const getComparablePodParts = (pod: UnknownRecord): PodParts => {
+  const { annotations, labels } = asRecord(pod['metadata']);
+  return {
+    annotations: normalizeTokenVolumeName(annotations ?? {}),
+    labels: normalizeTokenVolumeName(labels ?? {}),
+    spec: normalizeTokenVolumeName(withDefaultVolumeAndEnvLists(asRecord(pod['spec']))),
+  };
+};
+
+/**
+ * The pod fields that every API server fills in, including through its built-in admission plugins (ServiceAccount,
+ * Priority, DefaultTolerationSeconds, LimitRanger). A template read from the API server already has most of them.
+ */
+const DEFAULTED_PATH_PATTERNS = [
+  /^annotations\[kubernetes\.io\/limit-ranger\]$/,
+  /^spec\.(restartPolicy|terminationGracePeriodSeconds|dnsPolicy|securityContext|schedulerName|serviceAccount|serviceAccountName)$/,
+  /^spec\.(enableServiceLinks|preemptionPolicy|priority|tolerations|imagePullSecrets|volumes\[kube-api-access\])$/,
+  /^spec\.(initContainers|containers)\[[^\]]+\]\.(terminationMessagePath|terminationMessagePolicy|imagePullPolicy|resources(\..*)?)$/,
+  /^spec\.(initContainers|containers)\[[^\]]+\]\.volumeMounts(\[kube-api-access\])?$/,
+  /\.ports(\[[^\]]*\])?\.protocol$/,
+  /Probe\.((timeout|period)Seconds|(success|failure)Threshold|httpGet\.(scheme|path))$/,
+  /\.(defaultMode|fieldRef\.apiVersion|hostPath\.type)$/,
+] as const;
+
+const isDefaultedByApiServer = (path: string): boolean => DEFAULTED_PATH_PATTERNS.some((pattern) => pattern.test(path));
+
+/** Lists the field paths that admission changed in a pod. */
+const listAdmissionChanges = (sent: UnknownRecord, admitted: UnknownRecord): readonly string[] => {
+  const [before, after] = [getComparablePodParts(sent), getComparablePodParts(admitted)];
+  return (['annotations', 'labels', 'spec'] as const).flatMap((part) =>
+    listChangedPaths(before[part], after[part], part),
+  );
+};
+
+/** Matches the fields that differ between pods anyway: the node, the hostname and the revision hash labels. */
+const PER_POD_PATH = /^(spec\.(nodeName|hostname)|labels\.pod-template-hash|labels\.controller-revision-hash)$/;
+
+const getContainerNames = (spec: unknown): ReadonlySet<string> =>
+  new Set(listPodSpecContainers(asRecord(spec)).map(({ name }) => name));
+
+const subtractContainerNames = (names: ReadonlySet<string>, others: ReadonlySet<string>): readonly string[] =>
+  [...names].filter((name) => !others.has(name)).sort();
+
+interface PodComparison {
+  readonly where: string;
+  /** The sample pod as it was sent to the API server in a dry run, before admission changed it. */
+  readonly sent: UnknownRecord;
+  readonly admitted: KubeObject;
+  readonly stable: Deployment;
+  /** A pod of stable's current ReplicaSet, or null if none was read. */
+  readonly pod: KubeObject | null;
+}
+
+const collectPodsForAdmissionComparison = ({ cache, target }: CheckContext): PodComparison | null => {
+  const stable = findVersionDeployment(cache, target, 'stable');
+  if (stable === null) return null;
+  const sample = buildDryRunCanaryPodRequest(stable, target);
+  const admitted = getCachedObject(cache, sample.ref);
+  if (admitted === null) return null;
+  const replicaSetUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'stable'))?.metadata.uid ?? null;
+  const pod =
+    listVersionPods(cache, target, 'stable').find(
+      (candidate) => replicaSetUid !== null && getControllerUid(candidate) === replicaSetUid,
+    ) ?? null;
+  return { where: formatObjectRef(sample.ref), sent: asRecord(sample.body), admitted, stable, pod };
+};
+
+const formatTruncatedList = (names: readonly string[]): string =>
+  names.length <= 10
+    ? names.map(toSanitizedLine).join(', ')
+    : `${names.slice(0, 10).map(toSanitizedLine).join(', ')} and ${names.length - 10} more`;
+
+const reportInjectedSidecars = ({ where, sent, admitted }: PodComparison, report: ReportFinding): void => {
+  const names = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  if (names.length === 0) return;
+  const verb = names.length === 1 ? 'is' : 'are';
+  const message = `${formatTruncatedList(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
+  report('sidecar-injected', { where, message });
+};
+
+/**
+ * Reports sidecars that are injected into only one version, which would make the canary analysis compare different
+ * setups.
+ */
+const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodComparison, report: ReportFinding): void => {
+  if (pod === null) return;
+  const canarySidecars = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const stableSidecars = subtractContainerNames(
+    getContainerNames(pod['spec']),
+    getContainerNames(stable.template['spec']),
+  );
+  const stableOnlyNames = stableSidecars.filter((name) => !canarySidecars.includes(name));
+  const canaryOnlyNames = canarySidecars.filter((name) => !stableSidecars.includes(name));
+  const advice = 'Check how the injector selects pods. Restart stable if its pods predate the injector.';
+  if (stableOnlyNames.length > 0) {
+    const message = `Stable's pods have ${formatTruncatedList(stableOnlyNames)} injected, but the canary's would not.`;
+    report('sidecar-stable-only', { where, message, advice });
+  }
+  if (canaryOnlyNames.length > 0) {
+    const message = `The canary's pods would have ${formatTruncatedList(canaryOnlyNames)} injected, but stable's do not.`;
+    report('sidecar-canary-only', { where, message, advice });
+  }
+};
+
+/**
+ * Reports fields that a mutating webhook changes in the canary's pods but not in stable's. The changes are only
+ * reported, not reverted.
+ */
+const checkCanaryOnlyMutations = (
+  { where, sent, admitted, stable, pod }: PodComparison,
+  report: ReportFinding,
+): void => {
+  const stableChanges = new Set(pod === null ? [] : listAdmissionChanges(stable.template, pod));
+  const sidecarNames = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const isInjected = (path: string): boolean => sidecarNames.some((name) => path.includes(`ontainers[${name}]`));
+  const paths = listAdmissionChanges(sent, admitted).filter(
+    (path) =>
+      !stableChanges.has(path) && !isInjected(path) && !isDefaultedByApiServer(path) && !PER_POD_PATH.test(path),
+  );
+  if (paths.length === 0) return;
+  const message = `Admission modifies fields of the canary's pods that it did not modify for stable: ${formatTruncatedList(paths)}.`;
+  const advice = 'A mutating webhook causes this. The canary is analysed with these changes.';
+  report('admission-changes-canary', { where, message, advice });
+};
+
+/** Checks how admission webhooks change the canary's pods, using the dry run of a sample pod. */
+export const sidecarsCheck = defineRule({
+  name: 'sidecars',
+  check: (context, report) => {
+    const comparison = collectPodsForAdmissionComparison(context);
+    if (comparison === null) return;
+    // Injected sidecars are listed only for `command: plan`, as information. A sidecar that both versions have is
+    // harmless, and `checkSidecarMismatch` reports a sidecar that only one version has.
+    if (context.spec.command === 'plan') reportInjectedSidecars(comparison, report);
+    checkSidecarMismatch(comparison, report);
+    checkCanaryOnlyMutations(comparison, report);
+  },
+});

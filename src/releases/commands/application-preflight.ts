@@ -1,0 +1,189 @@
+// Plans a release of a Helm chart or of manifests, and runs the pre-flight checks for each Deployment that gets a canary.
+
+import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
+import type { Finding } from '../../base/findings/finding.ts';
+import { createFinding, hasErrors } from '../../base/findings/finding.ts';
+import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT, formatObjectRef, SERVICE } from '../../base/kube/objects/objects.ts';
+import { describeApplicationChanges } from '../../base/model/application.ts';
+import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { mapInBatches } from '../../base/util/batches.ts';
+import { ok, problem } from '../../base/util/units.ts';
+import { withDiscoveryCache } from '../../preflight/path-kinds.ts';
+import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../whole-release/objects/apply.ts';
+import type { ApplicationPlan } from '../whole-release/plan/application-plan.ts';
+import {
+  addReleasePlanToMembers,
+  buildRolloutSpecFromReleasePlan,
+  withoutTemplateOnlyFindings,
+  wrapClusterClientWithPlannedObjects,
+} from '../whole-release/plan/canary.ts';
+import { checkReleasedByOtherStep } from '../whole-release/plan/other-deployments.ts';
+import { planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
+import type { PlanningContext } from '../whole-release/plan/planning.ts';
+import { listLiveObjects } from '../whole-release/plan/planning.ts';
+import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback.ts';
+import { checkServiceChanges } from '../whole-release/plan/service-ports.ts';
+import type { ResultOrFindings } from '../whole-release/source.ts';
+import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
+import { createApplicationLogger } from './application-logger.ts';
+import type { ReleaseInput } from './release-input.ts';
+
+/** The plan for a release without a canary: a first install, or one that leaves stable's pods unchanged. */
+export interface DirectReleasePlan {
+  readonly kind: 'direct';
+  readonly planned: ApplicationPlan;
+}
+
+/** The plans of a release's canaries. The first one leads. */
+export interface CanaryPlans {
+  readonly kind: 'ready';
+  readonly members: readonly ReadyPreflight[];
+}
+
+export type ReleasePreflight = Exclude<PreflightResult, ReadyPreflight> | CanaryPlans | DirectReleasePlan;
+
+type PreflightRunner = (input: ReleaseInput) => Promise<PreflightResult>;
+
+const readPlanningContext = async (
+  input: ReleaseInput,
+  namespace: string,
+): Promise<ResultOrFindings<PlanningContext>> => {
+  const { spec, cluster, rolloutId, files, cancelled: signal } = input;
+  const names = listNamedDeployments(spec);
+  const stables: KubeObject[] = [];
+  for (const ref of names.map((name) => createObjectRef(DEPLOYMENT, namespace, name))) {
+    const result = await cluster.read(ref, signal);
+    if (result.kind === 'ok') stables.push(result.value);
+    else if (result.kind !== 'missing')
+      return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
+  }
+  const context = { application: files, spec, namespace, rolloutId, signal };
+  const [deployments, services] = await Promise.all([
+    listLiveObjects(context, DEPLOYMENT),
+    listLiveObjects(context, SERVICE),
+  ]);
+  if (!deployments.ok) return deployments;
+  if (!services.ok) return services;
+  return ok({
+    ...context,
+    stable:
+      stables.find((live) => getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) ?? stables[0] ?? null,
+    deployments: [...stables, ...deployments.value.filter(({ metadata }) => !names.includes(metadata.name))],
+    services: services.value,
+  });
+};
+
+/** Returns the input with one Deployment's own settings, such as its route and metrics. */
+export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'findMemberSettings'>>(
+  input: Input,
+  deployment: string,
+): Input => {
+  const { spec } = input;
+  if (spec.group === undefined) return input;
+  const settings = input.findMemberSettings?.(deployment);
+  if (settings == null) throw new Error(`the configuration of ${deployment} changed during the run`);
+  const { adapters, ...fields } = settings;
+  const memberSpec = { ...settings.spec, group: spec.group, namespace: spec.namespace, application: spec.application };
+  return { ...input, ...adapters, ...fields, spec: memberSpec };
+};
+
+const applyAllowInput = (findings: readonly Finding[], { surroundings: { allow } }: Spec): readonly Finding[] =>
+  withoutAllowedWarnings(downgradeAllowedErrors(findings, allow), allow);
+
+const checkMembersHaveOwnServices = (members: readonly ReadyPreflight[]): readonly Finding[] => {
+  const targets = members.map(({ plan }) => plan.target).filter(({ canaryService }) => canaryService !== null);
+  return [...Map.groupBy(targets, ({ service }) => service)]
+    .filter(([, sharers]) => sharers.length > 1)
+    .map(([service, sharers]) =>
+      createFinding(
+        'deployments-share-service',
+        'deployment',
+        `Service ${service} selects ${sharers.map(({ deployment }) => deployment).join(' and ')}, so their canaries cannot get separate weights`,
+        'Name only one of them, or give each its own Service',
+      ),
+    );
+};
+
+/** Runs the pre-flight checks of every canary. If any is rejected, the findings of all are returned together. */
+const checkCanaries = async (
+  input: ReleaseInput,
+  planning: PlanningContext,
+  applicationPlan: ApplicationPlan,
+  runPreflight: PreflightRunner,
+): Promise<ResultOrFindings<readonly ReadyPreflight[]>> => {
+  const cluster = wrapClusterClientWithPlannedObjects(withDiscoveryCache(input.cluster), applicationPlan);
+  const results = await mapInBatches(applicationPlan.canaries, async (canary) => {
+    const { name } = canary.ref;
+    const memberInput = selectMemberInput(input, name);
+    const spec = buildRolloutSpecFromReleasePlan({ ...planning, spec: memberInput.spec }, applicationPlan, canary);
+    let result = spec === null ? null : await runPreflight({ ...memberInput, spec, cluster });
+    if (result?.kind === 'ready') {
+      const findings = [
+        ...result.findings,
+        ...applyAllowInput(checkServiceChanges(applicationPlan, canary, result.plan), memberInput.spec),
+      ];
+      result = hasErrors(findings) ? { kind: 'rejected', findings } : { ...result, findings };
+    }
+    const findings = result === null || result.kind === 'unchanged' ? [] : result.findings;
+    return { name, result, messages: withoutTemplateOnlyFindings(findings, applicationPlan) };
+  });
+  if (results.some(({ result }) => result?.kind === 'rejected'))
+    return problem(mergeMemberMessages(results, prefixFindingWithDeployment));
+  const members = results.flatMap(({ result }) => (result?.kind === 'ready' ? [result] : []));
+  const errors = checkMembersHaveOwnServices(members);
+  return errors.length > 0 ? problem(errors) : ok(members);
+};
+
+const planWithoutCanary = (planning: PlanningContext, applicationPlan: ApplicationPlan): ReleasePreflight => {
+  const { spec } = planning;
+  const { named, plan, hasChanges } = applicationPlan;
+  const findings = named.flatMap((deployment) => checkReleasedByOtherStep(planning, deployment, applicationPlan));
+  const warnings = [...applicationPlan.warnings, ...applyAllowInput(findings, spec)];
+  if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
+  if (!hasChanges) return { kind: 'unchanged', left: warnings };
+  const directPlan = toPlanWithoutCanary(plan, listNamedDeployments(spec));
+  return { kind: 'direct', planned: { ...applicationPlan, plan: directPlan, warnings } };
+};
+
+export const runReleasePreflight = async (
+  input: ReleaseInput,
+  namespace: string,
+  runPreflight: PreflightRunner,
+): Promise<ReleasePreflight> => {
+  const { spec, cluster } = input;
+  const checkOnlyDeployment = async (): Promise<ReleasePreflight> => {
+    const result = await runPreflight(input);
+    return result.kind === 'ready' ? { kind: 'ready', members: [result] } : result;
+  };
+  const isOnlyDeployment = spec.application === undefined && spec.group === undefined;
+  if (isOnlyDeployment && (spec.command !== 'rollback' || spec.workload !== undefined)) return checkOnlyDeployment();
+  const planning = await readPlanningContext(input, namespace);
+  if (!planning.ok) return isOnlyDeployment ? checkOnlyDeployment() : { kind: 'rejected', findings: planning.problem };
+  if (planning.value.stable === null && spec.images.length > 0) return checkOnlyDeployment();
+
+  const planResult = await planMultiObjectRelease(
+    planning.value,
+    input.routers.flatMap(({ kinds }) => kinds),
+  );
+  if (!planResult.ok) return { kind: 'rejected', findings: planResult.problem };
+  if (planResult.value === null) return checkOnlyDeployment();
+  const warnings = applyAllowInput(planResult.value.warnings, spec);
+  if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
+  const applicationPlan = { ...planResult.value, warnings };
+
+  const members = await checkCanaries(input, planning.value, applicationPlan, runPreflight);
+  if (!members.ok) return { kind: 'rejected', findings: [...warnings, ...members.problem] };
+  const errors = checkRollbackRestoresSomething(applicationPlan);
+  if (errors.length > 0) return { kind: 'rejected', findings: [...errors, ...warnings] };
+
+  const log = createApplicationLogger(input);
+  if (spec.command !== 'plan' && applicationPlan.plan.via === 'helm')
+    await repairFieldManagers(cluster, applicationPlan.items, log);
+  if (members.value.length === 0) return planWithoutCanary(planning.value, applicationPlan);
+  if (spec.command !== 'plan') for (const line of describeApplicationChanges(applicationPlan.plan)) log(line);
+  return { kind: 'ready', members: addReleasePlanToMembers(members.value, planning.value, applicationPlan) };
+};

@@ -1,0 +1,370 @@
+// Implements the commands `pause`, `resume`, `promote` and `abort`.
+
+import {
+  appendWorkflowStepToCommandId,
+  type CommandName,
+  type RolloutCommand,
+  wasCommandSentByEarlierAttempt,
+} from '../../base/model/command.ts';
+import { getLeadMember } from '../../base/model/group.ts';
+import type { ReleaseSubject } from '../../base/model/outcome.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import {
+  classifyWorkflowRunOrder,
+  describeWorkflowRun,
+  isCommandForAnotherRollout,
+  isSameWorkflowRun,
+  isWorkflowRerun,
+  type RunAttempt,
+} from '../../base/model/run-order.ts';
+import type { ControlSpec } from '../../base/model/spec.ts';
+import type { CallProblem } from '../../base/ports/cluster.ts';
+import type { CommandSender } from '../../base/ports/host.ts';
+import type { ListOpenRollouts, OpenRollout, StateStore } from '../../base/ports/state-store.ts';
+import type { Ms } from '../../base/util/units.ts';
+import { describeMissingProviderInputs } from '../../core/analysis/counting/planned-buckets.ts';
+import { findCommandRejection, formatCommandRejection } from '../../core/rollout/machine/commands.ts';
+import { findUntilGateProblem } from '../../core/rollout/machine/gates.ts';
+import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
+import { reopenSavedRollout } from '../../core/rollout/machine/reopen.ts';
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
+import { findMissingJobManifest } from '../../core/rollout/reconciler/jobs.ts';
+import { readLastRelease } from '../../core/rollout/reconciler/last-release.ts';
+import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { findMissingMetricInputs } from '../../core/rollout/reconciler/sampling.ts';
+import { type TakeoverOptions, type TakeoverRefusal, takeOverRollout } from '../../core/rollout/reconciler/takeover.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+
+/** The spec and the dependencies that a command on open rollouts needs. */
+export interface ControlInput extends JobDependencies, CommandSender {
+  readonly spec: ControlSpec;
+  readonly openStateStore: (target: OpenRollout) => StateStore;
+  readonly listOpen: ListOpenRollouts;
+}
+
+const STATE_LOAD_TIMEOUT_MS = 30_000;
+
+const buildCommandTargetForReport = ({ spec, cluster }: ControlInput): ReleaseSubject => ({
+  namespace: spec.namespace ?? cluster.defaultNamespace,
+  deployment: spec.deployment ?? '',
+  images: [],
+});
+
+/** Rejects a command because the API request for `where` failed. */
+export const rejectCommandForApiError = (input: ControlInput, error: CallProblem, where: string): JobResult => {
+  const finding = toApiErrorFinding(error, where, input.cluster.server);
+  return toJobResult(buildRejectionFromFindings([finding], buildCommandTargetForReport(input)));
+};
+
+interface CommandContext {
+  readonly input: ControlInput;
+  readonly name: CommandName;
+  readonly run: RunAttempt;
+  readonly target: OpenRollout;
+  readonly store: StateStore;
+}
+
+/**
+ * Sends one command to one rollout. If a live run holds the lock, that run receives the command and acts within 2s.
+ * Otherwise this job takes the lock and reconciles the rollout itself.
+ *
+ * If the state is missing or forbidden, the command goes to `sendToExternalController`. That returns null unless
+ * Flagger or Argo Rollouts owns the workload.
+ */
+export const sendRolloutCommand = async (
+  controlInput: ControlInput,
+  name: CommandName,
+  run: RunAttempt,
+  sendToExternalController: () => Promise<JobResult | null>,
+): Promise<JobResult> => {
+  const input = { ...controlInput, commandId: appendWorkflowStepToCommandId(controlInput.commandId, run) };
+  const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
+  const deployment = input.spec.deployment ?? '';
+  const { owner, store, state } = await loadReleaseState(input.openStateStore({ namespace, deployment }));
+  const target = { namespace, deployment: owner ?? deployment };
+  const commandContext: CommandContext = { input, name, run, target, store };
+  if (state.kind === 'failed') {
+    if (state.problem.kind === 'forbidden') {
+      const externalResult = await sendToExternalController();
+      if (externalResult !== null) return externalResult;
+    }
+    return rejectCommandForApiError(input, state.problem, 'the rollout');
+  }
+
+  if (state.kind === 'none' || state.saved.kind === 'reserved') {
+    if (isWorkflowRerun(run) && (await wasReleaseAlreadyPromoted(commandContext)))
+      return buildAlreadyPromotedResult(commandContext);
+    const externalResult = await sendToExternalController();
+    return externalResult ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
+  }
+
+  const refuse = (reason: string): JobResult => rejectCommand(input, 'command-refused', formatCommandRejection(reason));
+  if (state.saved.kind === 'unreadable') return refuse(`the rollout state is unusable: ${state.saved.why}`);
+  const { rollout } = state.saved;
+  if (isRolloutOfAnotherRun(commandContext, rollout) && (await wasReleaseAlreadyPromoted(commandContext)))
+    return buildAlreadyPromotedResult(commandContext);
+
+  if (state.lock !== null) {
+    if (wasCommandSentByEarlierAttempt(rollout, name, run)) return takeOverAndApplyCommand(commandContext);
+    const rejectionReason = findReasonCommandCannotBeForwarded(commandContext, rollout);
+    if (rejectionReason !== null) return refuse(rejectionReason);
+    return passCommandToLockHolder(commandContext);
+  }
+
+  const rejectionReason = findTakeoverRejectionReason(commandContext, rollout);
+  if (rejectionReason !== null) return refuse(rejectionReason);
+  if (name === 'resume' || name === 'promote') {
+    const missingInputs = await input.application?.explainCannotPromote(getLeadMember(rollout));
+    if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
+  }
+  return takeOverAndApplyCommand(commandContext);
+};
+
+/**
+ * True if a `resume` or `promote` is unnecessary, because an earlier attempt, a sweep or the next release already
+ * promoted this run's version.
+ */
+const wasReleaseAlreadyPromoted = async ({ input, name, run, target }: CommandContext): Promise<boolean> => {
+  if (name !== 'resume' && name !== 'promote') return false;
+  const refs = (input.spec.group ?? [target.deployment]).flatMap((deployment) =>
+    input.workloads.map((workload) => workload.getStableRef(target.namespace, deployment)),
+  );
+  const records = await Promise.all(refs.map((ref) => readLastRelease(input.cluster, ref)));
+  return records.some((lastRelease) => isSameWorkflowRun(run, lastRelease) && lastRelease.isRollback !== true);
+};
+
+const buildAlreadyPromotedResult = ({ input }: CommandContext): JobResult => {
+  const reason = {
+    code: 'already-running',
+    text: "This run's release is already promoted",
+    metric: null,
+  } as const;
+  return toJobResult({ kind: 'unchanged', reason, subject: buildCommandTargetForReport(input), findings: [] });
+};
+
+/**
+ * True if the open rollout belongs to another workflow run, so that this job's command must not act on it. As an
+ * exception, a newer run may abort a halted rollout, because its own release would end that rollout anyway.
+ */
+const isRolloutOfAnotherRun = ({ run, name }: CommandContext, { plan, phase }: Rollout): boolean =>
+  isCommandForAnotherRollout(run, plan.run) &&
+  !(name === 'abort' && phase === 'halted' && classifyWorkflowRunOrder(run, plan.run) === 'in-order');
+
+const explainRolloutOfAnotherRun = (commandContext: CommandContext, rollout: Rollout): string | null =>
+  isRolloutOfAnotherRun(commandContext, rollout)
+    ? `this job belongs to ${describeWorkflowRun(commandContext.run)}, and the open rollout to ${describeWorkflowRun(rollout.plan.run)}. To ${commandContext.name} that rollout, use its own run, a manual dispatch or a comment`
+    : null;
+
+const rejectCommand = (
+  input: ControlInput,
+  code: 'no-rollout' | 'command-refused' | 'lock-held',
+  text: string,
+): JobResult => toJobResult(buildRejectedRunOutcome(code, text, buildCommandTargetForReport(input)));
+
+const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
+  const state = `No rollout of ${target.namespace}/${target.deployment} is in progress`;
+  const advice = 'Check the name and the namespace. If the release is already promoted, `command: rollback` undoes it';
+  return name === 'abort' ? `${state}. ${advice}` : state;
+};
+
+/**
+ * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. That run
+ * checks the rollout's phase itself, because its state is newer than the saved one.
+ */
+const findReasonCommandCannotBeForwarded = (commandContext: CommandContext, rollout: Rollout): string | null => {
+  const { mayNotSteer, spec } = commandContext.input;
+  const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? mayNotSteer(rollout);
+  if (rejectionReason !== null) return rejectionReason;
+  if (spec.until === null) return null;
+  return 'another run controls the rollout, and `until` applies only to the job that controls it';
+};
+
+/** Returns the reason why this job cannot take over the rollout and carry out its command, or null if it can. */
+const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Rollout): string | null => {
+  const { input, name } = commandContext;
+  const isRepeat = isCommandAlreadySent(commandContext, rollout);
+  const rejectionReason =
+    explainRolloutOfAnotherRun(commandContext, rollout) ??
+    input.mayNotSteer(rollout) ??
+    (isRepeat ? null : findUntilGateProblem(input.spec.until, rollout));
+  if (rejectionReason !== null) return rejectionReason;
+  if (getFailedCanaryExpiry(rollout) !== null && name !== 'abort')
+    return 'the canary failed and is kept for debugging. Re-run the release job to retry, or run `command: abort` to delete it';
+  if (name === 'resume' || name === 'promote') {
+    const missingInputs = findMemberProblem(input, rollout, describeInputsMissingForTakeover);
+    if (missingInputs !== null) return `no run controls this rollout, so this job must take over, and ${missingInputs}`;
+  }
+  // A rollback that halted is retried by sending `abort` again.
+  if (isRepeat || isAbortOfHaltedRollback(rollout, name)) return null;
+  const reopenedRollout = reopenSavedRollout(rollout, null, input.clock.now());
+  const commandRejection = findCommandRejection(reopenedRollout, buildRolloutCommand(input, name));
+  if (commandRejection !== null) return commandRejection;
+  return name === 'resume' ? findMemberProblem(input, rollout, findMissingJobManifest) : null;
+};
+
+/** Checks each member of a rollout with its own settings, and returns the first problem. */
+const findMemberProblem = (
+  input: ControlInput,
+  rollout: Rollout,
+  findProblem: (input: ControlInput, member: Rollout) => string | null,
+): string | null => {
+  if (rollout.members === undefined) return findProblem(input, rollout);
+  for (const member of rollout.members) {
+    const settings = input.findMemberSettings?.(member.plan.target.deployment);
+    const spec = { ...input.spec, sources: (settings ?? input).spec.sources };
+    const problem = findProblem({ ...input, ...settings?.adapters, spec }, member);
+    if (problem !== null) return problem;
+  }
+  return null;
+};
+
+/** Names the inputs that this job lacks to continue the rollout's metrics or load. Returns null if it has them all. */
+const describeInputsMissingForTakeover = (input: ControlInput, { plan, committedAt }: Rollout): string | null => {
+  const metricInputs =
+    describeMissingProviderInputs(plan, input.spec.sources.store) ??
+    findMissingMetricInputs(input.source, plan.metrics);
+  if (metricInputs !== null) return `its metrics need ${metricInputs}`;
+  if (plan.load === undefined || committedAt !== null) return null;
+  const loadInput = input.load?.describeMissingInputs(plan.load);
+  return loadInput == null ? null : `it needs ${loadInput}`;
+};
+
+const isAbortOfHaltedRollback = ({ phase, reopensAs, undoes }: Rollout, name: CommandName): boolean =>
+  name === 'abort' && ['halted', 'rolled-back'].includes(phase) && (reopensAs === 'rolling-back' || undoes);
+
+/**
+ * True if an earlier attempt of this step already sent the command. The command is sent again only if the rollout has
+ * since halted or been cancelled.
+ */
+const isCommandAlreadySent = ({ name, run }: CommandContext, rollout: Rollout): boolean =>
+  wasCommandSentByEarlierAttempt(rollout, name, run) &&
+  rollout.phase !== 'halted' &&
+  rollout.reason?.code !== 'cancelled';
+
+const buildRolloutCommand = ({ by, commandId, rolloutId }: ControlInput, name: CommandName): RolloutCommand => ({
+  name,
+  rolloutId,
+  by,
+  id: commandId,
+  raw: name,
+});
+
+const HAND_OVER_TIMEOUT_MS: Ms = 15_000;
+const RESPONSE_POLL_INTERVAL_MS: Ms = 500;
+/**
+ * A live lock holder acts on a command within 2s. If there is no response after this long, the holder may be dead, and
+ * a takeover is attempted.
+ */
+const HOLDER_RESPONSE_TIMEOUT_MS: Ms = 6_000;
+/**
+ * The total time to wait for a command to be applied. It must be long enough to take over from a dead lock holder,
+ * which means watching its Lease for 30s.
+ */
+const COMMAND_TIMEOUT_MS: Ms = 90_000;
+
+const APPLIED_COMMAND_TEXTS: Readonly<Record<CommandName, string>> = {
+  pause: 'The rollout is paused, and its analysis continues',
+  resume: 'The rollout continues',
+  promote: 'The rollout skips its remaining steps, and promotes',
+  abort: 'The rollout is aborted. All traffic returns to the old version',
+};
+
+const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {
+  const { input, store, name } = commandContext;
+  const { raw: _raw, ...command } = buildRolloutCommand(input, name);
+  const handOverResult = await store.submitCommand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
+  if (handOverResult.kind === 'missing')
+    return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
+  if (handOverResult.kind !== 'ok') return rejectCommandForApiError(input, handOverResult, 'the command');
+  const giveUpAt = input.clock.now() + COMMAND_TIMEOUT_MS;
+  while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
+    const response = await waitForLockHolderResponse(commandContext, input.clock.now() + HOLDER_RESPONSE_TIMEOUT_MS);
+    if (response !== null) return response;
+    const takeoverResult = await takeOverAndApplyCommand(commandContext, true);
+    if (takeoverResult.outcome.kind !== 'rejected' || takeoverResult.outcome.reason.code !== 'lock-held')
+      return takeoverResult;
+  }
+  return buildCommandAcceptedResult(
+    commandContext,
+    null,
+    'The command was passed to the run that holds the lock, which has not applied it yet',
+  );
+};
+
+/**
+ * Polls the saved state until it shows that the lock holder applied or rejected the command. Returns null if that has
+ * not happened by `until`.
+ */
+const waitForLockHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<JobResult | null> => {
+  const { input, store, target } = commandContext;
+  while (input.clock.now() < until && !input.cancelled.aborted) {
+    const state = await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+    // A rollback is fast, so the rollout may already have ended and deleted its state.
+    if (state.kind === 'none')
+      return buildCommandAcceptedResult(
+        commandContext,
+        null,
+        `The rollout of ${target.namespace}/${target.deployment} has already ended`,
+      );
+    const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
+    const commandRecord = rollout?.asked.find(({ id }) => id === input.commandId);
+    if (commandRecord !== undefined) {
+      if (commandRecord.refused !== null)
+        return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.refused));
+      return buildCommandAcceptedResult(commandContext, rollout, APPLIED_COMMAND_TEXTS[commandContext.name]);
+    }
+    await input.clock.sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
+  }
+  return null;
+};
+
+const buildCommandAcceptedResult = ({ target }: CommandContext, rollout: Rollout | null, text: string): JobResult =>
+  toJobResult({
+    kind: 'accepted',
+    reason: { code: 'handed-over', text, metric: null },
+    rollouts:
+      rollout === null
+        ? []
+        : [{ ...target, rollout, lock: 'held', runUrl: rollout.plan.run.url, note: null, failed: false }],
+    failed: false,
+  });
+
+/**
+ * Takes the rollout's lock, applies the command in this job, and runs the rollout. `isPending` is true if the command
+ * is already stored in the cluster, and so need not be passed again.
+ */
+const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending = false): Promise<JobResult> => {
+  const { input, target, store } = commandContext;
+  const deps = { ...input, store };
+  const takeover = await takeOverRollout(
+    deps,
+    (saved) => chooseCommandTakeoverAction(commandContext, saved, isPending),
+    createContextForRollout,
+  );
+  if (takeover.kind === 'none') return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
+  if (takeover.kind === 'held')
+    return rejectCommand(input, 'lock-held', `Another run controls the rollout (${takeover.runUrl ?? takeover.by})`);
+  if (takeover.kind !== 'taken') return rejectCommand(input, 'command-refused', takeover.why);
+  input.onLocked(target);
+  return runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+};
+
+/**
+ * Decides what this job does with its command after taking over a rollout that no run controls. For `pause`, it samples
+ * the metrics once and then leaves the rollout paused.
+ */
+const chooseCommandTakeoverAction = (
+  commandContext: CommandContext,
+  saved: Rollout,
+  isPending: boolean,
+): TakeoverOptions | TakeoverRefusal => {
+  const { input, name } = commandContext;
+  const rejectionReason = findTakeoverRejectionReason(commandContext, saved);
+  if (rejectionReason !== null) return { declined: formatCommandRejection(rejectionReason) };
+  if (isCommandAlreadySent(commandContext, saved)) return { why: null, checks: saved.phase === 'left' };
+  const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(input, name);
+  return { why: null, command, checks: name === 'pause', until: input.spec.until };
+};

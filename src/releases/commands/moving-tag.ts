@@ -1,0 +1,341 @@
+// Releases a moving tag that stable already uses, such as `latest`, by its digest. Stable is first pinned to the digest
+// that it runs. Otherwise a restarted stable pod would pull the build that is still being analysed.
+
+import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { isReadyConditionTrue } from '../../base/kube/objects/conditions.ts';
+import { giveFieldsToOwners, isDeployToolEntry } from '../../base/kube/objects/field-owners.ts';
+import { findRegistryDigest } from '../../base/kube/objects/image-id.ts';
+import { hasMovingTag, isSameImage } from '../../base/kube/objects/image-name.ts';
+import { buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
+import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
+import {
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  formatObjectRef,
+  getCachedObject,
+  type KubeObject,
+  type ObjectRef,
+  POD,
+} from '../../base/kube/objects/objects.ts';
+import { getPodSpec, listContainerStatuses } from '../../base/kube/objects/pods.ts';
+import type { ReleaseSubject } from '../../base/model/outcome.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { formatDuration } from '../../base/util/format.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
+import { updateManagedFields } from '../../core/rollout/reconciler/give-back-fields.ts';
+import { releaseLock, runWhileHoldingLease } from '../../core/rollout/reconciler/lease.ts';
+import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { toLabelSelectorQuery } from '../../core/workloads/deployment/read/selectors.ts';
+import {
+  type ContainerEntry,
+  isDeploymentRolledOut,
+  listPodSpecContainers,
+  parseDeployment,
+  resolveMaxUnavailableAndSurge,
+} from '../../core/workloads/deployment/read/shape.ts';
+import {
+  findMutableTagsToResolve,
+  isContainerPinnedToDigest,
+  type MovingTag,
+  withTagPinnedToDigest,
+} from '../../core/workloads/deployment/version/moving-tags.ts';
+import { buildSetImageOperations } from '../../core/workloads/requests.ts';
+import { runPreflight } from '../../preflight/preflight.ts';
+import { type DigestPullContext, resolveDigestByPulling } from '../../preflight/pull-digest.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { buildLockHeldRejection } from './recovery.ts';
+import type { ReleaseInput } from './release-input.ts';
+
+/** Stable's containers that use a tag without a digest, and the digest that they currently run. */
+interface StablePin {
+  readonly containers: readonly ContainerEntry[];
+  readonly digest: string;
+}
+
+export interface ResolvedTags {
+  /** The release input, with digests in place of the moving tags in its spec. */
+  readonly input: ReleaseInput;
+  readonly pins: readonly StablePin[];
+  /** The tags that still point to the build that stable runs. They are left unchanged in the spec. */
+  readonly unmoved: readonly string[];
+}
+
+/** `command: plan` creates no pod, so it cannot resolve a tag, and shows this placeholder digest. */
+const UNKNOWN_DIGEST = `sha256:${'0'.repeat(64)}`;
+const USE_DIGEST_ADVICE =
+  'Pass the digest in `image` (`NAME@sha256:…`), or give each build a unique tag such as the commit SHA.';
+
+const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
+
+const buildStableDeploymentRef = ({ spec, cluster }: ReleaseInput): ObjectRef =>
+  createObjectRef(DEPLOYMENT, spec.namespace ?? cluster.defaultNamespace, spec.deployment);
+
+const buildReleaseSubject = (input: ReleaseInput): ReleaseSubject => ({
+  namespace: buildStableDeploymentRef(input).namespace,
+  deployment: input.spec.deployment,
+  images: listRequestedImages(input.spec),
+});
+
+const logTagResolution = ({ log, clock }: ReleaseInput, text: string): void =>
+  log({ at: clock.now(), group: 'Resolve the image tag', level: 'info', text });
+
+/**
+ * Builds the rejection of a release. A cancelled run is reported as cancelled, without its findings. They would be
+ * misleading, because cancelling makes pending API calls fail.
+ */
+const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]): JobResult => {
+  const subject = buildReleaseSubject(input);
+  if (!input.cancelled.aborted) return toJobResult(buildRejectionFromFindings(findings, subject));
+  const text = 'The workflow run was cancelled before the canary was created';
+  return toJobResult(buildRejectedRunOutcome('cancelled', text, subject));
+};
+
+/** Lists the image IDs that stable's ready pods run for this tag, oldest pod first. */
+const listRunningImageIds = (pods: readonly KubeObject[], { image }: MovingTag): readonly string[] =>
+  pods
+    .filter((pod) => isReadyConditionTrue(pod) && pod.metadata.deletionTimestamp === undefined)
+    .toSorted((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
+    .flatMap((pod) => {
+      const tagContainers = listPodSpecContainers({ ...getPodSpec(pod) }).filter((container) =>
+        isSameImage(container.image, image),
+      );
+      return listContainerStatuses(pod).filter((status) => tagContainers.some(({ name }) => name === status.name));
+    })
+    .map(({ imageID }) => imageID ?? '');
+
+const buildStableNotPinnedFinding = (input: ReleaseInput, { image }: MovingTag, why: string, advice: string): Finding =>
+  createFinding(
+    'image-stable-not-pinned',
+    'image',
+    `Stable uses ${image} without a digest, so its new pods would run the new build without analysis. It cannot be pinned: ${why}.`,
+    `${advice} Or deploy the new build once without a canary: \`kubectl -n ${buildStableDeploymentRef(input).namespace} set image deployment/${input.spec.deployment} CONTAINER=NAME@sha256:…\`.`,
+  );
+
+/**
+ * Returns a finding if stable cannot safely be pinned to its image digest. Pinning causes a rolling update, so the
+ * update strategy must not stop all pods at once. With `until: promotion`, stable must not be changed at all.
+ */
+const checkStableCanBePinned = (input: ReleaseInput, { stable }: DigestPullContext, tag: MovingTag): Finding | null => {
+  if (input.spec.conduct.until?.kind === 'promotion')
+    return buildStableNotPinnedFinding(
+      input,
+      tag,
+      'with `until: promotion` the action never writes stable',
+      'Commit the digest that stable runs.',
+    );
+  if (resolveMaxUnavailableAndSurge(stable).unavailable < stable.replicas) return null;
+  const why = 'its update strategy would stop all pods at once';
+  return buildStableNotPinnedFinding(input, tag, why, 'Set maxUnavailable: 0 and maxSurge: 1.');
+};
+
+/**
+ * Plans pinning stable's image to the digest that it runs now. Returns null if stable is already pinned, or runs the
+ * build that the tag points to.
+ */
+const planStableDigestPin = async (
+  input: ReleaseInput,
+  pullContext: DigestPullContext,
+  tag: MovingTag,
+  runningImageIds: readonly string[],
+  digest: string,
+): Promise<Result<StablePin | null, Finding>> => {
+  const containers = tag.containers.filter((container) => !isContainerPinnedToDigest(container));
+  const oldDigest = runningImageIds.map(findRegistryDigest).find((runningDigest) => runningDigest !== digest);
+  const [firstContainer] = containers;
+  if (oldDigest === undefined || firstContainer === undefined) return ok(null);
+  const manualAdvice = 'Set the digest of the running build in the Deployment.';
+  if (oldDigest === null)
+    return problem(buildStableNotPinnedFinding(input, tag, 'its nodes do not report a registry digest', manualAdvice));
+  const pinFinding = checkStableCanBePinned(input, pullContext, tag);
+  if (pinFinding !== null) return problem(pinFinding);
+  // Checks that the old digest can still be pulled, because registries delete untagged images. A failed pull would
+  // stall stable's rolling update.
+  const pullResult = await resolveDigestByPulling(pullContext, firstContainer, `${firstContainer.image}@${oldDigest}`);
+  if (!pullResult.ok)
+    return problem(
+      buildStableNotPinnedFinding(input, tag, pullResult.problem, 'Keep untagged images in the registry.'),
+    );
+  return ok({ containers, digest: oldDigest });
+};
+
+const buildUnresolvedTagFinding = ({ image, containers }: MovingTag): Finding =>
+  createFinding(
+    'image-mutable-tag',
+    'image',
+    `A plan does not resolve ${image}, and shows a digest of zeros. \`command: run\` releases the digest that the tag points to then.${containers.every(isContainerPinnedToDigest) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
+  );
+
+const resolveMovingTag = async (
+  resolvedSoFar: ResolvedTags,
+  pullContext: DigestPullContext,
+  tag: MovingTag,
+  pods: readonly KubeObject[],
+): Promise<Result<ResolvedTags, Finding>> => {
+  const { input } = resolvedSoFar;
+  const withResolvedDigest = (digest: string): ReleaseInput => ({
+    ...input,
+    spec: { ...input.spec, ...withTagPinnedToDigest(pullContext.stable, input.spec, tag, digest) },
+  });
+  const runningImageIds = listRunningImageIds(pods, tag);
+  const [firstContainer] = tag.containers;
+  const isUnpinned = !tag.containers.some(isContainerPinnedToDigest);
+  // Without a ready stable pod, there is no running digest to compare with. The pre-flight checks report that, unless
+  // Flagger scaled the Deployment to zero.
+  if (firstContainer === undefined || (isUnpinned && runningImageIds.length === 0)) return ok(resolvedSoFar);
+  if (input.spec.command === 'plan')
+    return ok({
+      ...resolvedSoFar,
+      input: {
+        ...withResolvedDigest(UNKNOWN_DIGEST),
+        sourceNotices: [...input.sourceNotices, buildUnresolvedTagFinding(tag)],
+      },
+    });
+  const digest = await resolveDigestByPulling(pullContext, firstContainer, tag.image);
+  if (!digest.ok) {
+    const message = `Could not resolve ${tag.image} to a digest: ${digest.problem}. Stable uses the same tag, so nothing was released.`;
+    return problem(createFinding('image-tag-unresolved', 'image', message, USE_DIGEST_ADVICE));
+  }
+  logTagResolution(input, `${tag.image} points to ${digest.value}`);
+  const pin = await planStableDigestPin(input, pullContext, tag, runningImageIds, digest.value);
+  if (!pin.ok) return pin;
+  if (pin.value === null && isUnpinned) return ok({ ...resolvedSoFar, unmoved: [...resolvedSoFar.unmoved, tag.image] });
+  const pins = pin.value === null ? resolvedSoFar.pins : [...resolvedSoFar.pins, pin.value];
+  return ok({ ...resolvedSoFar, input: withResolvedDigest(digest.value), pins });
+};
+
+/**
+ * Resolves moving tags to digests. This must run before an open rollout is compared with this release, because only the
+ * digest shows whether they are the same.
+ */
+export const resolveMovingTags = async (input: ReleaseInput): Promise<Result<ResolvedTags, JobResult>> => {
+  const { spec, cluster, clock, cancelled, rolloutId } = input;
+  let resolved: ResolvedTags = { input, pins: [], unmoved: [] };
+  if (spec.command === 'rollback' || spec.workload !== undefined || !listRequestedImages(spec).some(hasMovingTag))
+    return ok(resolved);
+  const ref = buildStableDeploymentRef(input);
+  const stableResult = await cluster.read(ref, cancelled);
+  // The pre-flight checks report a missing or forbidden Deployment, with a list of existing names or the required Role.
+  if (stableResult.kind === 'missing' || stableResult.kind === 'forbidden') return ok(resolved);
+  if (stableResult.kind !== 'ok')
+    return problem(buildRejectedResult(input, [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)]));
+  const stable = parseDeployment(stableResult.value);
+  const tags = findMutableTagsToResolve(stable, spec);
+  if (tags.length === 0) return ok(resolved);
+  const { namespace } = ref;
+  const pods = await cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(stable.selector)), cancelled);
+  if (pods.kind === 'forbidden') return ok(resolved);
+  if (pods.kind !== 'ok')
+    return problem(buildRejectedResult(input, [toApiErrorFinding(pods, `pods in ${namespace}`, cluster.server)]));
+  const pullContext = { cluster, clock, cancelled, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
+  for (const tag of tags) {
+    const tagResult = await resolveMovingTag(resolved, pullContext, tag, pods.value);
+    if (!tagResult.ok) return problem(buildRejectedResult(input, [tagResult.problem]));
+    resolved = tagResult.value;
+  }
+  return ok(resolved);
+};
+
+/**
+ * Removes the warning that a tag such as `latest` may hold an unreleased build. The warning stays unless every such tag
+ * was resolved and still points to the build that stable runs.
+ */
+export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result: JobResult): JobResult => {
+  const { outcome } = result;
+  const movingImages = listRequestedImages(input.spec).filter(hasMovingTag);
+  if (outcome.kind !== 'unchanged' || unmoved.length === 0 || !movingImages.every((image) => unmoved.includes(image)))
+    return result;
+  const findings = outcome.findings.filter(({ rule }) => rule !== 'image-mutable-tag');
+  return { ...result, outcome: { ...outcome, findings } };
+};
+
+/**
+ * Pins stable's images to the digests that they run, and waits for the rolling update. A single patch is used, and it
+ * does not change the build, so a run that is killed afterwards does no harm.
+ */
+const pinStableImagesAndWaitForUpdate = async (
+  input: ReleaseInput,
+  pins: readonly StablePin[],
+  stable: KubeObject,
+): Promise<Finding | null> => {
+  const { cluster, clock, cancelled, spec } = input;
+  const ref = buildStableDeploymentRef(input);
+  logTagResolution(
+    input,
+    `Pinning stable to the digest it runs (${pins.map(({ digest }) => digest).join(', ')}), with a rolling update`,
+  );
+  const changes = pins.flatMap(({ containers, digest }) =>
+    containers.flatMap((container) => buildSetImageOperations(container, `${container.image}@${digest}`)),
+  );
+  const patch = buildJsonPatchRequest(ref, [
+    buildTestOperation('/metadata/uid', stable.metadata.uid ?? ''),
+    ...changes,
+  ]);
+  const patchResult = await cluster.send(patch, { dryRun: false, signal: createRequestTimeout() });
+  if (patchResult.kind !== 'ok') return toApiErrorFinding(patchResult, formatObjectRef(ref), cluster.server);
+  const owners = (stable.metadata.managedFields ?? []).filter(isDeployToolEntry);
+  // If this fails, the end of the rollout still removes the action's field manager.
+  await updateManagedFields(cluster, ref, (live) => giveFieldsToOwners(live, owners), createRequestTimeout());
+  const timeoutMs = spec.readyTimeoutMs * Math.max(1, parseDeployment(stable).replicas);
+  const giveUpAt = clock.now() + timeoutMs;
+  while (!cancelled.aborted && clock.now() < giveUpAt) {
+    const stableResult = await cluster.read(ref, createRequestTimeout());
+    if (stableResult.kind === 'ok' && isDeploymentRolledOut(parseDeployment(stableResult.value))) return null;
+    await clock.sleepUntil(clock.now() + 1_000, cancelled).catch(() => undefined);
+  }
+  return createFinding(
+    'image-stable-not-pinned',
+    formatObjectRef(ref),
+    `${formatObjectRef(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(timeoutMs)}. The new build was not released.`,
+    `Check \`kubectl -n ${ref.namespace} rollout status deployment/${ref.name}\`, then re-run the job.`,
+  );
+};
+
+/**
+ * Pins stable only after the pre-flight checks have passed, so that a rejected release restarts no pods. Returns null
+ * if the release can continue.
+ */
+export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): Promise<JobResult | null> => {
+  if (pins.length === 0) return null;
+  const { store, cluster, clock, cancelled: signal } = input;
+  const ref = buildStableDeploymentRef(input);
+  const preflightResult = await runPreflight({ ...input, namespace: ref.namespace, now: clock.now(), signal });
+  if (preflightResult.kind === 'rejected') return buildRejectedResult(input, preflightResult.findings);
+  if (signal.aborted) return buildRejectedResult(input, []);
+
+  const stable = preflightResult.kind === 'ready' ? getCachedObject(preflightResult.seen, ref) : null;
+  // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
+  const liveContainers = stable === null ? [] : parseDeployment(stable).containers;
+  const pendingPins = pins.filter(({ containers }) =>
+    containers.every((container) =>
+      liveContainers.some(({ name, image }) => name === container.name && image === container.image),
+    ),
+  );
+  if (stable === null || pendingPins.length === 0) return null;
+
+  const lockResult = await store.acquire(input.holder, AbortSignal.timeout(60_000));
+  if (lockResult.kind === 'held') return toJobResult(buildLockHeldRejection(lockResult, buildReleaseSubject(input)));
+  if (lockResult.kind === 'failed')
+    return buildRejectedResult(input, [toApiErrorFinding(lockResult.problem, 'the Lease', cluster.server)]);
+  if (lockResult.rollout !== null) {
+    await releaseLock(input, 'keep');
+    return toJobResult(
+      buildRejectedRunOutcome(
+        'lock-held',
+        'Another rollout started in the meantime. Re-run the job',
+        buildReleaseSubject(input),
+      ),
+    );
+  }
+  const failure = await runWhileHoldingLease(input, () => pinStableImagesAndWaitForUpdate(input, pendingPins, stable));
+  return failure === null ? null : buildRejectedResult(input, [failure]);
+};
+
+/** Adds a warning to a rollback that the pin stays, because stable then differs from the user's files. */
+export const withPinnedStableWarning = ({ input, pins }: ResolvedTags, result: JobResult): JobResult => {
+  const { outcome } = result;
+  if (pins.length === 0 || outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return result;
+  const warning = `Deployment ${input.spec.deployment} stays pinned to the digest that it ran, because its tag now points to another build`;
+  const rollout = { ...outcome.rollout, warnings: [...outcome.rollout.warnings, warning] };
+  return { ...result, outcome: { ...outcome, rollout } };
+};

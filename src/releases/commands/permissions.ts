@@ -1,0 +1,54 @@
+// Collects the RBAC permissions for a release, including those for the other objects in `helm`, `apply` and
+// `followers`.
+
+import { listNamedDeployments } from '../../base/model/group.ts';
+import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { mapInBatches } from '../../base/util/batches.ts';
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import type { PreflightInput } from '../../preflight/context.ts';
+import type { NeededPermissions } from '../../preflight/needed-permissions.ts';
+import { discoverReleasePermissions } from '../../preflight/preflight.ts';
+import { mergeRbacRolesInAdvice } from '../../preflight/role-advice.ts';
+import type { Application } from '../whole-release/application.ts';
+import { listPermissionsForReleaseKinds } from '../whole-release/plan/permissions.ts';
+import { selectMemberInput } from './application-preflight.ts';
+
+export type PermissionsInput = PreflightInput &
+  Pick<JobDependencies, 'findMemberSettings'> & { readonly files: Application };
+
+export const listAllReleasePermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
+  const members = await mapInBatches(listNamedDeployments(input.spec), (name) =>
+    discoverReleasePermissions(selectMemberInput(input, name)),
+  );
+  const planning = { ...input, application: input.files, stable: null, deployments: [], services: [] };
+  return {
+    permissions: [
+      ...members.flatMap(({ permissions }) => permissions),
+      ...(await listPermissionsForReleaseKinds(planning)),
+    ],
+    watchdog: members.flatMap(({ watchdog }) => watchdog ?? []).join('---\n') || null,
+  };
+};
+
+/**
+ * Adds a Role with all required RBAC permissions to the rejection of a Helm or manifest release. The user would
+ * otherwise see only the first forbidden request, because the chart or manifests are loaded before the pre-flight
+ * checks.
+ */
+export const addRbacRoleToChartOrManifestRejection = async (
+  input: PermissionsInput,
+  result: JobResult,
+): Promise<JobResult> => {
+  const { outcome } = result;
+  if (input.spec.application === undefined || outcome.kind !== 'rejected') return result;
+  const { findings, subject } = outcome;
+  const mayBeDenied = findings.some(
+    ({ severity, code, rule }) =>
+      severity === 'error' && (code === 'forbidden' || rule === 'rbac-autoscaler' || rule === 'helm-failed'),
+  );
+  if (!mayBeDenied) return result;
+  const permissions = await listAllReleasePermissions(input);
+  const findingsWithRole = await mergeRbacRolesInAdvice(input, findings, permissions);
+  return toJobResult(buildRejectionFromFindings(findingsWithRole, subject));
+};

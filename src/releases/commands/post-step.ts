@@ -1,0 +1,45 @@
+import type { Reason } from '../../base/model/reason.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import type { StateStore } from '../../base/ports/state-store.ts';
+import type { Ms } from '../../base/util/units.ts';
+import { isTerminalPhase } from '../../core/rollout/machine/stage.ts';
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
+import { runRolloutToEnd } from '../../core/rollout/reconciler/run-to-end.ts';
+import { type TakeoverOptions, type TakeoverRefusal, takeOverRollout } from '../../core/rollout/reconciler/takeover.ts';
+import type { PostStepResult } from '../controllers/post-step.ts';
+
+const TAKEOVER_RETRY_INTERVAL_MS = 3_000;
+
+/**
+ * Finishes, in the action's post step, a rollout that the main step could not finish. Traffic may still be split, so a
+ * failed takeover is retried until `giveUpAt`. Returns `nothing` if no work is left or another run is doing it.
+ */
+export const finishRolloutInPostStep = async (
+  input: JobDependencies & { readonly store: StateStore },
+  giveUpAt: Ms,
+): Promise<PostStepResult> => {
+  for (;;) {
+    const takeover = await takeOverRollout(input, choosePostStepAction, createContextForRollout);
+    if (takeover.kind === 'taken') {
+      const { rollout, context, first } = takeover;
+      const events = [...first];
+      if (shouldKeepCanaryOnCancel(rollout))
+        events.push({ kind: 'cancel-requested', now: input.clock.now(), wayBackSent: false });
+      return { kind: 'finished', result: await runRolloutToEnd(input, context, rollout, events) };
+    }
+    if (takeover.kind !== 'failed') return { kind: 'nothing' };
+    if (!takeover.canRetry || input.clock.now() >= giveUpAt) return { kind: 'failed', why: takeover.why };
+    await input.clock.sleepUntil(input.clock.now() + TAKEOVER_RETRY_INTERVAL_MS, new AbortController().signal);
+  }
+};
+
+/** `on-cancel: keep` also applies to a rollout that the post step takes over. */
+const shouldKeepCanaryOnCancel = ({ plan, phase, committedAt }: Rollout): boolean =>
+  plan.conduct.onCancel === 'keep' && committedAt === null && phase !== 'rolling-back';
+
+const choosePostStepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
+  if (isTerminalPhase(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
+  const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
+  return { why: shouldKeepCanaryOnCancel(saved) ? null : why };
+};

@@ -1,0 +1,291 @@
+import type { Finding } from '../../base/findings/finding.ts';
+import { isSameImage } from '../../base/kube/objects/image-name.ts';
+import { hashManifestTemplate, listRequestedImages } from '../../base/kube/objects/manifest.ts';
+import type { RolloutCommand } from '../../base/model/command.ts';
+import { getStateOwner, listMembers, listNamedDeployments } from '../../base/model/group.ts';
+import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import type { Reason } from '../../base/model/reason.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../../base/model/run-order.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import type { StateStore } from '../../base/ports/state-store.ts';
+import type { Ms } from '../../base/util/units.ts';
+import { canUndoPromotion, isAtUserDeployStep } from '../../core/rollout/machine/commands.ts';
+import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../../core/rollout/machine/gates.ts';
+import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
+import { hasHaltedAfterCleanup } from '../../core/rollout/machine/phases/verify-stable.ts';
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
+import { isRollbackRelease } from '../../core/rollout/reconciler/last-release.ts';
+import { HEARTBEAT_INTERVAL_MS } from '../../core/rollout/reconciler/progress-log.ts';
+import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { type LockHeldResult, type TakeoverOptions, takeOverRollout } from '../../core/rollout/reconciler/takeover.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { describeUserImpact } from '../../report/harm.ts';
+import { inlineTextToPlain } from '../../report/inline.ts';
+import { hasSameReleaseDigest } from '../whole-release/source.ts';
+import { isRevertToStableVersion } from './revert.ts';
+import { buildOlderRunWarning, rejectIfNewerRunExists } from './run-order.ts';
+
+export interface RecoveryInput extends JobDependencies {
+  readonly spec: Spec;
+  readonly store: StateStore;
+  readonly run: RunInfo;
+  /** A unique id for this run's `resume` command, which distinguishes it from every other command. */
+  readonly commandId: string;
+}
+
+export type RecoveryResult =
+  /**
+   * This run ends here, because the open rollout was the same release, could not be ended, or is controlled by another
+   * run.
+   */
+  | { readonly kind: 'ended'; readonly result: JobResult }
+  /** No rollout blocks this run. `warning` is set if this run is older than the run whose version it replaces. */
+  | { readonly kind: 'free'; readonly warning: Finding | null };
+
+const NO_OPEN_ROLLOUT: RecoveryResult = { kind: 'free', warning: null };
+const LOCK_POLL_INTERVAL_MS = 2_000;
+
+/**
+ * Handles a rollout that is already open, based on its state and Lease. If another run controls it, this run waits or
+ * is rejected. An orphaned rollout of the same release is normally resumed, and any other is ended first.
+ */
+const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject): Promise<RecoveryResult> => {
+  const giveUpAt = input.clock.now() + input.spec.lockWaitMs;
+  let lastLogged = { holder: '', at: 0 };
+  for (;;) {
+    const result = await tryRecoverOpenRollout(input, subject);
+    if (result.kind !== 'held') return result;
+    if (input.clock.now() >= giveUpAt || input.cancelled.aborted)
+      return buildRecoveryResultThatEndsRun(buildLockHeldRejection(result.held, subject));
+    const logState = { holder: `${result.held.by} ${result.held.step}`, at: input.clock.now() };
+    if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_INTERVAL_MS) {
+      logWaitingForLock(input, result.held, giveUpAt);
+      lastLogged = logState;
+    }
+    await input.clock.sleepUntil(input.clock.now() + LOCK_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
+  }
+};
+
+/** Handles the open rollouts of all Deployments that this run names. */
+export const recoverOpenRollouts = async (input: RecoveryInput, subject: ReleaseSubject): Promise<RecoveryResult> => {
+  let warning: Finding | null = null;
+  for (const deployment of listNamedDeployments(input.spec)) {
+    const store = deployment === input.spec.deployment ? input.store : input.store.openOther(deployment);
+    const result = await recoverOpenRollout({ ...input, store }, subject);
+    if (result.kind === 'ended') return result;
+    warning ??= result.warning;
+  }
+  return { kind: 'free', warning };
+};
+
+/**
+ * `command: rollback` is rejected during a rollout, because ending the rollout and then rolling back would go back two
+ * versions. The advice names a command that the rollout accepts.
+ */
+const explainRollbackRejection = (rollout: Rollout): string =>
+  rollout.committedAt === null || (rollout.phase === 'halted' && canUndoPromotion(rollout)) || isAtUntilGate(rollout)
+    ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
+    : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
+
+const buildRecoveryResultThatEndsRun = (outcome: RunOutcome): RecoveryResult => ({
+  kind: 'ended',
+  result: toJobResult(outcome),
+});
+
+const tryRecoverOpenRollout = async (
+  ownInput: RecoveryInput,
+  subject: ReleaseSubject,
+): Promise<RecoveryResult | { readonly kind: 'held'; readonly held: LockHeldResult }> => {
+  const { store, state } = await loadReleaseState(ownInput.store);
+  const input = { ...ownInput, store };
+  if (state.kind === 'failed') {
+    // The pre-flight checks report this missing RBAC permission together with all the others.
+    if (state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
+    const finding = toApiErrorFinding(state.problem, 'the state of an earlier rollout', input.cluster.server);
+    return buildRecoveryResultThatEndsRun(buildRejectionFromFindings([finding], subject));
+  }
+  if (state.kind === 'none' && (state.lock === null || input.spec.command === 'plan')) return NO_OPEN_ROLLOUT;
+
+  const openRollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
+  if (input.spec.command === 'plan') {
+    if (state.lock !== null) return buildRecoveryResultThatEndsRun(buildLockHeldRejection(state.lock, subject));
+    const text =
+      openRollout !== null && getFailedCanaryExpiry(openRollout) !== null
+        ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
+        : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
+    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('lock-held', text, subject));
+  }
+
+  const isOtherRelease = openRollout !== null && !isRolloutOfSameRelease(input.spec, openRollout);
+  if (isOtherRelease) {
+    const rejection = checkOpenRolloutBlocksRun(input, openRollout, subject);
+    if (rejection !== null) return buildRecoveryResultThatEndsRun(rejection);
+  }
+  if (state.lock !== null && input.spec.lockWaitMs === 0) logLeaseTakeoverWait(input, state.lock);
+  const isRevertToStable = isOtherRelease && (await isRevertToStableVersion(input, openRollout));
+
+  const takeover = await takeOverRollout(
+    input,
+    (saved) => chooseTakeoverAction(input, saved, isRevertToStable),
+    createContextForRollout,
+  );
+  if (takeover.kind === 'none') return NO_OPEN_ROLLOUT;
+  if (takeover.kind === 'held') return { kind: 'held', held: takeover };
+  if (takeover.kind === 'declined')
+    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('stable-not-healthy', takeover.why, subject));
+  if (takeover.kind !== 'taken')
+    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('lock-held', takeover.why, subject));
+
+  const { target } = takeover.rollout.plan;
+  input.onLocked({ namespace: target.namespace, deployment: getStateOwner(target) });
+  const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.first);
+  if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
+    return { kind: 'ended', result: reconcileResult };
+  logImpactOfRecoveredRollout(input, reconcileResult);
+  return { kind: 'free', warning: buildOlderRunWarning(input, takeover.rollout.plan.run) };
+};
+
+/** Logs what a recovered rollout cost its users, for a job whose own report is about something else. */
+export const logImpactOfRecoveredRollout = (
+  { clock, log }: Pick<RecoveryInput, 'clock' | 'log'>,
+  { outcome }: JobResult,
+): void => {
+  if (outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return;
+  for (const member of listMembers(outcome.rollout)) {
+    const impact = describeUserImpact(member);
+    if (impact === null) continue;
+    const text = `Impact of the rollout of ${member.plan.target.deployment}: ${inlineTextToPlain(impact)}`;
+    log({ at: clock.now(), group: 'Roll back', level: 'info', text });
+  }
+};
+
+/** Returns the rejection if this run may not end the open rollout of another release, and otherwise null. */
+const checkOpenRolloutBlocksRun = (
+  input: RecoveryInput,
+  rollout: Rollout,
+  subject: ReleaseSubject,
+): RunOutcome | null => {
+  if (input.spec.command === 'rollback' && getFailedCanaryExpiry(rollout) === null)
+    return buildRejectedRunOutcome('command-refused', explainRollbackRejection(rollout), subject);
+  return rejectIfNewerRunExists(input, rollout.plan.run, subject);
+};
+
+/**
+ * A rollout of the same release is resumed, unless `on-expired` is `rollback`. A rollout of any other release is ended
+ * to make way for the new one.
+ */
+const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToStable: boolean): TakeoverOptions => {
+  if (!isRolloutOfSameRelease(input.spec, saved)) {
+    const text = `Replaced by a release of ${listRequestedImages(input.spec).join(', ') || 'an earlier version'}`;
+    return { why: { code: 'superseded', text, metric: null, ...(isRevertToStable && { isRevert: true }) } };
+  }
+  const { until } = input.spec.conduct;
+  const isUntilAhead = until !== null && saved.untilReached && findUntilGateProblem(until, saved) === null;
+  if (until !== null && !isUntilAhead && isAtUntilGate(saved) && !isLaterJobOfSameRun(input.run, saved.plan.run))
+    return { why: null, checks: true, pausedBy: formatUntilGate(until) };
+  if (input.spec.onExpired === 'rollback') return { why: ORPHANED_ROLLOUT_REASON };
+  const command = saved.phase === 'left' || isAtUserDeployStep(saved) ? buildResumeCommand(input) : null;
+  return { why: null, command, until: isUntilAhead ? until : null };
+};
+
+/**
+ * True if this is a later job of the workflow run that started the rollout. Only a later job may continue a rollout
+ * that `until` paused, because it has passed the workflow's approvals or tests.
+ */
+const isLaterJobOfSameRun = (run: RunInfo, originalRun: RunInfo): boolean =>
+  originalRun.order === undefined
+    ? !isWorkflowRerun(run)
+    : isSameWorkflowRun(run, originalRun) && !isLaterAttemptOfStep(run, originalRun);
+
+export const ORPHANED_ROLLOUT_REASON: Reason = {
+  code: 'cancelled',
+  text: 'The run that started this rollout ended without finishing it',
+  metric: null,
+};
+
+/** A run of the same release implicitly resumes a rollout that was left paused. */
+const buildResumeCommand = ({ run, commandId }: RecoveryInput): RolloutCommand => ({
+  name: 'resume',
+  rolloutId: null,
+  by: run.actor,
+  id: commandId,
+  raw: 'resume',
+});
+
+/** True if an open rollout is releasing exactly the version that this spec requests. */
+export const isRolloutOfSameRelease = (
+  {
+    application,
+    command,
+    group = [],
+    images,
+    manifest,
+    workload,
+  }: Pick<Spec, 'application' | 'command' | 'group' | 'images' | 'manifest' | 'workload'>,
+  { plan }: Pick<Rollout, 'plan'>,
+): boolean => {
+  const { target } = plan;
+  if (workload !== target.succeeds?.workload) return false;
+  if (group.some((name) => !target.group?.includes(name))) return false;
+  if (target.application !== undefined || application?.digest !== undefined) {
+    if (command === 'rollback') return isRollbackRelease(target);
+    return hasSameReleaseDigest(application ?? {}, target.application?.digest);
+  }
+  if (manifest !== null) return target.manifest === hashManifestTemplate(manifest);
+  if (target.manifest !== undefined) return false;
+  if ((command === 'rollback') !== (target.template !== null)) return false;
+  if (command === 'rollback') return true;
+  // If the same image is listed for several registries, the rollout releases only one of them.
+  if (images.length > 1 && images.every(({ container }) => container === null))
+    return target.images.every((targetImage) => images.some(({ image }) => isSameImage(targetImage.image, image)));
+  if (images.length !== target.images.length) return false;
+  return images.every(({ container, image }) =>
+    target.images.some(
+      (targetImage) =>
+        isSameImage(targetImage.image, image) && (container === null || container === targetImage.container),
+    ),
+  );
+};
+
+/**
+ * True if this run has nothing left to do, because the recovered rollout was its own release or stopped in a state that
+ * needs manual action.
+ */
+const shouldRunEndAfterTakeover = (input: RecoveryInput, takenRollout: Rollout, { outcome }: JobResult): boolean => {
+  if (outcome.kind !== 'finished' || input.cancelled.aborted) return true;
+  const { phase } = outcome.rollout;
+  if ((phase === 'halted' && !hasHaltedAfterCleanup(outcome.rollout)) || phase === 'left') return true;
+  return (
+    isRolloutOfSameRelease(input.spec, takenRollout) && (takenRollout.phase !== 'rolling-back' || phase === 'promoted')
+  );
+};
+
+const logLockMessage = ({ clock, log }: RecoveryInput, text: string): void =>
+  log({ at: clock.now(), group: 'Lock', level: 'info', text });
+
+const logLeaseTakeoverWait = (input: RecoveryInput, { runUrl, by }: LockHeldResult): void =>
+  logLockMessage(
+    input,
+    `Another rollout holds the lock (${runUrl ?? by}). This run takes over if the Lease is not renewed for 30s`,
+  );
+
+const logWaitingForLock = (input: RecoveryInput, { runUrl, by, step }: LockHeldResult, giveUpAt: Ms): void =>
+  logLockMessage(
+    input,
+    `Waiting up to ${Math.max(0, Math.round((giveUpAt - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`})`,
+  );
+
+/**
+ * Builds the rejection for a held lock. It names the other run, its current step, and since when it has held the lock.
+ */
+export const buildLockHeldRejection = (lockInfo: Omit<LockHeldResult, 'kind'>, subject: ReleaseSubject): RunOutcome => {
+  const run = lockInfo.runUrl ?? lockInfo.by;
+  const since = lockInfo.since === null ? '' : ` since ${lockInfo.since}`;
+  const step = lockInfo.step === null ? '' : `, ${lockInfo.step}`;
+  return buildRejectedRunOutcome('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
+};

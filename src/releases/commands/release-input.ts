@@ -1,0 +1,22 @@
+import type { Finding } from '../../base/findings/finding.ts';
+import type { Permission } from '../../base/kube/objects/objects.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import type { StateStore } from '../../base/ports/state-store.ts';
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import type { Application } from '../whole-release/application.ts';
+import type { TurnInput } from './turns.ts';
+
+/** The spec and the dependencies that one release needs. */
+export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
+  readonly spec: Spec;
+  readonly run: RunInfo;
+  readonly rolloutId: string;
+  /** The RBAC permissions that the metrics providers need in the cluster. */
+  readonly sourcePermissions: readonly Permission[];
+  /** Notices about the metrics providers, which only `command: plan` shows. */
+  readonly sourceNotices: readonly Finding[];
+  readonly store: StateStore;
+  /** Provides the Helm chart or the manifests of a release with the `helm` or `apply` input. */
+  readonly files: Application;
+}

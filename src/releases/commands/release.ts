@@ -1,0 +1,272 @@
+import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
+import { type Finding, formatNoteLine, formatWarningText } from '../../base/findings/finding.ts';
+import { toSavedFindings } from '../../base/findings/saved.ts';
+import type { LastRelease } from '../../base/kube/objects/last-release.ts';
+import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
+import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
+import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
+import type { Reason } from '../../base/model/reason.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { mapInBatches } from '../../base/util/batches.ts';
+import { combineMembers } from '../../core/rollout/machine/group/view.ts';
+import { createInitialRollout } from '../../core/rollout/machine/start.ts';
+import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
+import {
+  type PreparedFirstRelease,
+  recoverFirstRelease,
+  runFirstRelease,
+} from '../../core/rollout/reconciler/first-release.ts';
+import { readLastRelease } from '../../core/rollout/reconciler/last-release.ts';
+import { releaseLock } from '../../core/rollout/reconciler/lease.ts';
+import { reserveDeployments } from '../../core/rollout/reconciler/reservations.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { buildFirstReleasePlan } from '../../preflight/first-release.ts';
+import { validateAndPlanCheckJobs } from '../../preflight/jobs.ts';
+import { buildPlanDetails, combinePlanDetails } from '../../preflight/plan-details.ts';
+import { type PreflightResult, runPreflight } from '../../preflight/preflight.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
+import { withWorkflowChecks } from '../../preflight/workflows.ts';
+import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
+import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
+import {
+  buildPlanOutcomeWithoutCanary,
+  createNamespaceIfRequested,
+  findOtherDeployments,
+  runReleaseWithoutCanary,
+} from './application.ts';
+import type { CanaryPlans, DirectReleasePlan } from './application-preflight.ts';
+import { runReleasePreflight, selectMemberInput } from './application-preflight.ts';
+import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
+import type { ReleaseInput } from './release-input.ts';
+import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
+import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
+
+/** Resumes or ends any rollout that an earlier run left open, and checks the order of workflow runs. */
+export const recoverRolloutsOfEarlierRuns = (input: ReleaseInput): Promise<RecoveryResult> =>
+  retryDuringApiOutage(
+    input,
+    () => tryRecoverRolloutsOfEarlierRuns(input),
+    (recovery) => (recovery.kind === 'ended' ? findTransientApiError(recovery.result) : null),
+  );
+
+/**
+ * Runs the pre-flight checks, takes the lock, reconciles the rollout to its end, and cleans up. Expected failures are
+ * returned as outcomes, not thrown. If the caller has already run `recoverRolloutsOfEarlierRuns`, it passes the result as
+ * `recovery`, so that the first attempt does not repeat it.
+ */
+export const runCanaryRelease = (input: ReleaseInput, recovery?: RecoveryResult): Promise<JobResult> =>
+  retryDuringApiOutage(
+    input,
+    (isFirstAttempt) => attemptRelease(input, isFirstAttempt ? recovery : undefined),
+    findTransientApiError,
+  );
+
+/** Runs one release from its checks to its end. Starts over if another run changed the cluster in the meantime. */
+const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryResult): Promise<JobResult> => {
+  const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
+  const subject = buildReleaseSubject(input, namespace);
+
+  // Wait until no other rollout is open, either of this Deployment or of another one in the same chart or manifests.
+  let recovery = earlierRecovery ?? (await tryRecoverRolloutsOfEarlierRuns(input));
+  if (recovery.kind === 'ended') return recovery.result;
+  const otherDeployments = await findOtherDeployments(input, namespace);
+  const turn = await waitForRelatedRollouts(input, otherDeployments);
+  if (!turn.ok) {
+    const code = input.cancelled.aborted ? 'cancelled' : 'lock-held';
+    return toJobResult(buildRejectedRunOutcome(code, turn.problem, subject));
+  }
+  if (turn.value.hasWaited) {
+    // A newer push may have been released while this run was waiting.
+    recovery = await tryRecoverRolloutsOfEarlierRuns(input);
+    if (recovery.kind === 'ended') return recovery.result;
+  }
+
+  // Run the pre-flight checks. Cancellation is tested first, because aborted checks look like an unreachable cluster.
+  const preflight = await runReleasePreflight(input, namespace, (checkInput) =>
+    runDeploymentPreflight(checkInput, namespace),
+  );
+  if (input.cancelled.aborted) {
+    const text = 'The workflow run was cancelled before anything was changed';
+    return toJobResult(buildRejectedRunOutcome('cancelled', text, subject));
+  }
+  // If another run started a rollout meanwhile, the pre-flight checks may have seen its objects and reached a wrong
+  // result. Starting over waits for that run, or reports it as the real cause.
+  const mayBeSkewed = preflight.kind !== 'ready' && preflight.kind !== 'first';
+  if (mayBeSkewed && (await hasAnotherRolloutStarted(input))) return attemptRelease(input);
+  if (preflight.kind === 'rejected') {
+    if (!(await areRelatedRolloutsUnchanged(input, turn.value))) return attemptRelease(input);
+    return toJobResult(buildRejectionFromFindings(preflight.findings, subject));
+  }
+  if (preflight.kind === 'unchanged') return toJobResult(buildUnchangedOutcome(input.spec, subject, preflight.left));
+  if (input.spec.command === 'plan') return toJobResult(await buildPlanOutcome(input, preflight, namespace));
+
+  // Take the lock. It is stored in the namespace, which a first install may have to create.
+  const startedAt = input.clock.now();
+  if (preflight.kind === 'direct' && preflight.planned.plan.isFirst)
+    await createNamespaceIfRequested(input, preflight, namespace);
+  const lock = await acquireReleaseLock(input, namespace, preflight.kind === 'first' ? null : turn.value);
+  if (lock.kind === 'start-over') return attemptRelease(input);
+  if (lock.kind === 'rejected') return toJobResult(lock.rejection);
+
+  // Release the new version. Only a change to the pods of an existing Deployment gets a canary.
+  if (preflight.kind === 'first') return runFirstRelease(input, preflight, subject);
+  if (preflight.kind === 'direct')
+    return runReleaseWithoutCanary(input, preflight, namespace, startedAt, recovery.warning);
+  const reservationProblem = await reserveDeployments(input, input.spec.group ?? []);
+  if (reservationProblem !== null) {
+    await releaseLock(input, 'delete');
+    return toJobResult(buildRejectedRunOutcome('lock-held', reservationProblem, subject));
+  }
+  return startAndReconcileRollout(input, preflight, lock.token, recovery.warning);
+};
+
+const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<RecoveryResult> => {
+  const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
+  const subject = buildReleaseSubject(input, namespace);
+  const recovery = await recoverOpenRollouts({ ...input, commandId: input.rolloutId }, subject);
+  if (recovery.kind === 'ended') return recovery;
+
+  let { warning } = recovery;
+  for (const deployment of listNamedDeployments(input.spec)) {
+    const previousRelease = await readStableLastRelease(input, namespace, deployment);
+    const { releasedBy = {} } = previousRelease;
+    const skipOutcome =
+      rejectIfNewerRunExists(input, releasedBy, subject) ??
+      rejectIfNewerRunExists(input, previousRelease, subject) ??
+      skipRepeatedRollback(input, previousRelease, subject);
+    if (skipOutcome !== null) return { kind: 'ended', result: toJobResult(skipOutcome) };
+    warning ??= buildOlderRunWarning(input, releasedBy) ?? buildOlderRunWarning(input, previousRelease);
+  }
+
+  if (input.spec.command === 'run') {
+    const result = await recoverFirstRelease(input, buildWorkloadRequest({ ...input, namespace }), subject);
+    if (result !== null) return { kind: 'ended', result };
+  }
+  return { kind: 'free', warning };
+};
+
+/** Runs the pre-flight checks of the Deployment, and of the workflows and Jobs in `checks`. */
+const runDeploymentPreflight = async (input: ReleaseInput, namespace: string): Promise<PreflightResult> => {
+  const pendingResult = runPreflight({ ...input, namespace, now: input.clock.now(), signal: input.cancelled });
+  return validateAndPlanCheckJobs(input, await withWorkflowChecks(input, pendingResult));
+};
+
+const buildPlanOutcome = async (
+  input: ReleaseInput,
+  preflight: CanaryPlans | PreparedFirstRelease | DirectReleasePlan,
+  namespace: string,
+): Promise<RunOutcome> => {
+  if (preflight.kind === 'direct') return buildPlanOutcomeWithoutCanary(input, preflight, namespace);
+  if (preflight.kind === 'first')
+    return buildFirstReleasePlan(preflight, buildReleaseSubject(input, namespace), input.rolloutId);
+  const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
+  const members = await mapInBatches(preflight.members, (member) => {
+    const memberInput = selectMemberInput(input, member.plan.target.deployment);
+    return buildPlanDetails(member, { ...memberInput, now: input.clock.now(), signal: input.cancelled });
+  });
+  return { kind: 'planned', reason, details: combinePlanDetails(members) };
+};
+
+const readStableLastRelease = async (
+  { cluster, workload, spec, run }: ReleaseInput,
+  namespace: string,
+  deployment: string,
+): Promise<LastRelease> => {
+  if (spec.command === 'plan' || run.order === undefined) return {};
+  return readLastRelease(cluster, workload.getStableRef(namespace, deployment));
+};
+
+/** True if another run has opened a rollout since this run checked for one. */
+const hasAnotherRolloutStarted = async ({ store }: ReleaseInput): Promise<boolean> => {
+  const state = await store.load(AbortSignal.timeout(10_000));
+  return state.kind === 'open';
+};
+
+type ReleaseLockResult =
+  /**
+   * `token` identifies this hold of the lock. The run writes it to the objects that it changes, to show which run may
+   * change them.
+   */
+  | { readonly kind: 'acquired'; readonly token: string }
+  /** Another run got in the way, so the release must wait for it and repeat its checks. */
+  | { readonly kind: 'start-over' }
+  | { readonly kind: 'rejected'; readonly rejection: RunOutcome };
+
+/**
+ * Takes the Deployment's lock. `turn` is an earlier snapshot of the other Deployments in the same chart or manifests.
+ * If one of their rollouts has started or ended since then, the lock is released again.
+ */
+const acquireReleaseLock = async (
+  input: ReleaseInput,
+  namespace: string,
+  turn: Turn | null,
+): Promise<ReleaseLockResult> => {
+  const subject = buildReleaseSubject(input, namespace);
+  const lock = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
+  if (lock.kind === 'held') {
+    if (input.spec.lockWaitMs > 0 && !input.cancelled.aborted) return { kind: 'start-over' };
+    return { kind: 'rejected', rejection: buildLockHeldRejection(lock, subject) };
+  }
+  if (lock.kind === 'failed') {
+    const where = `Lease ${namespace}/${buildStateObjectName(input.spec.deployment)}`;
+    const finding = toApiErrorFinding(lock.problem, where, input.cluster.server);
+    return { kind: 'rejected', rejection: buildRejectionFromFindings([finding], subject) };
+  }
+  if (lock.rollout !== null) {
+    // Another run started a rollout and died or halted during this run's checks. This run must not use that rollout's
+    // plan or ownership annotations.
+    await input.store.release(true, AbortSignal.timeout(20_000));
+    const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
+    return { kind: 'rejected', rejection: buildRejectedRunOutcome('lock-held', text, subject) };
+  }
+  if (turn !== null && !(await areRelatedRolloutsUnchanged(input, turn))) {
+    await input.store.release(false, AbortSignal.timeout(20_000));
+    await backOffAfterLockCollision(input, turn, namespace);
+    return { kind: 'start-over' };
+  }
+  input.onLocked({ namespace, deployment: input.spec.deployment });
+  return { kind: 'acquired', token: lock.token };
+};
+
+const startAndReconcileRollout = async (
+  input: ReleaseInput,
+  preflight: CanaryPlans,
+  token: string,
+  warning: Finding | null,
+): Promise<JobResult> => {
+  const now = input.clock.now();
+  const checked = preflight.members.map(({ plan, findings }) => {
+    const allFindings = withoutAllowedWarnings(
+      warning === null ? findings : [warning, ...findings],
+      input.spec.surroundings.allow,
+    );
+    return { plan, name: plan.target.deployment, messages: allFindings.filter(({ severity }) => severity !== 'error') };
+  });
+  // Findings about several metrics can differ only in their location, which these lines do not include.
+  const listWarnings = (findings: readonly Finding[]): readonly string[] => [
+    ...new Set(findings.filter(({ severity }) => severity === 'warning').map(formatWarningText)),
+  ];
+  const findings = mergeMemberMessages(checked, prefixFindingWithDeployment);
+  for (const text of new Set(findings.filter(({ severity }) => severity === 'note').map(formatNoteLine)))
+    input.log({ at: now, group: 'Prepare', level: 'info', text });
+  for (const text of listWarnings(findings)) input.log({ at: now, group: 'Prepare', level: 'warning', text });
+
+  const rollout = combineMembers(
+    checked.map(({ plan, messages }) => ({
+      ...createInitialRollout(plan, now),
+      warnings: listWarnings(messages),
+      findings: toSavedFindings(messages),
+    })),
+  );
+  const context = createContextForRollout(input, rollout, token);
+  if (context === null) throw new Error('the plan names a router that does not exist');
+  return runRolloutToEnd(input, context, rollout);
+};
+
+const buildReleaseSubject = ({ spec }: Pick<ReleaseInput, 'spec'>, namespace: string): ReleaseSubject => ({
+  namespace,
+  deployment: spec.deployment,
+  images: listRequestedImages(spec),
+});

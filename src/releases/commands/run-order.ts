@@ -1,0 +1,59 @@
+// These checks stop a release based on the order of workflow runs: a push that a newer one has superseded, or a re-run
+// of a rollback.
+
+import type { Finding } from '../../base/findings/finding.ts';
+import type { LastRelease } from '../../base/kube/objects/last-release.ts';
+import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
+import { buildRejectedRunOutcome } from '../../base/model/rejection.ts';
+import { isLaterAttemptOfStep, isSameWorkflowRun, type RunAttempt } from '../../base/model/run-order.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { checkWorkflowRunOrder } from '../../preflight/rules/run-order.ts';
+
+interface IncomingRun {
+  readonly spec: Pick<Spec, 'command' | 'deployment'>;
+  readonly run: RunAttempt;
+}
+
+const checkRunOrder = ({ spec, run }: IncomingRun, otherRun: RunAttempt): Finding | null =>
+  spec.command === 'run' ? checkWorkflowRunOrder(run, otherRun, spec.deployment) : null;
+
+/**
+ * Rejects a run that is older than `otherRun`. The step must fail, so that later steps, such as a `helm upgrade` that
+ * records the image, do not run for the older version.
+ */
+export const rejectIfNewerRunExists = (
+  input: IncomingRun,
+  otherRun: RunAttempt,
+  subject: ReleaseSubject,
+): RunOutcome | null => {
+  const finding = checkRunOrder(input, otherRun);
+  return finding?.severity === 'error'
+    ? buildRejectedRunOutcome(finding.code, `${finding.message}. ${finding.advice}`, subject)
+    : null;
+};
+
+/** Returns a warning if an older workflow run is being released on purpose. */
+export const buildOlderRunWarning = (input: IncomingRun, otherRun: RunAttempt): Finding | null => {
+  const finding = checkRunOrder(input, otherRun);
+  return finding?.severity === 'warning'
+    ? { ...finding, message: finding.message.replace(/^./, (firstLetter) => firstLetter.toUpperCase()) }
+    : null;
+};
+
+/**
+ * A re-run of a rollback job changes nothing, because a second rollback would restore the version that the first one
+ * removed.
+ */
+export const skipRepeatedRollback = (
+  { spec, run }: IncomingRun,
+  lastRelease: LastRelease,
+  subject: ReleaseSubject,
+): RunOutcome | null => {
+  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isLaterAttemptOfStep(run, lastRelease))
+    return null;
+  // A re-run of all jobs releases the version again before it gets to the rollback.
+  const { releasedBy = {}, attempt = 1 } = lastRelease;
+  if (isSameWorkflowRun(run, releasedBy) && (releasedBy.attempt ?? 1) > attempt) return null;
+  const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
+  return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
+};

@@ -1,0 +1,226 @@
+import { listMembers } from '../../base/model/group.ts';
+import type { RolloutEntry } from '../../base/model/outcome.ts';
+import type { Reason } from '../../base/model/reason.ts';
+import type { Rollout, VersionStatus } from '../../base/model/rollout.ts';
+import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
+import { formatTime } from '../../base/util/format.ts';
+import { canUndoPromotion, findCommandRejection } from '../../core/rollout/machine/commands.ts';
+import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
+import { findNeededFailover } from '../../core/rollout/machine/phases/failover.ts';
+import { isStableOnOldVersion } from '../../core/rollout/machine/phases/in-place.ts';
+import { reopenSavedRollout } from '../../core/rollout/machine/reopen.ts';
+import { createContextForRollout, findWorkloadAdapter } from '../../core/rollout/reconciler/context.ts';
+import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import {
+  readVersionStatuses,
+  type TakeoverOptions,
+  type TakeoverRefusal,
+  takeOverRollout,
+} from '../../core/rollout/reconciler/takeover.ts';
+import type { ControlInput } from './control.ts';
+import { logImpactOfRecoveredRollout, ORPHANED_ROLLOUT_REASON } from './recovery.ts';
+import { listMemberEntries, listTargetRollouts, loadRolloutEntry } from './status.ts';
+
+/**
+ * Rollouts are swept concurrently because each may watch a Lease for 30s. The limit avoids reconciling a whole large
+ * cluster at once.
+ */
+const MAX_CONCURRENT_SWEEPS = 8;
+
+/**
+ * Implements `command: sweep`, which recovers orphaned rollouts.
+ *
+ * If the runner died, the rollout is rolled back, or finished if it is past the point of no return. A paused rollout is
+ * analysed over the time since its last poll, and ends when the `hold` input expires. A rollout that a run
+ * controls is left alone, as is a halted rollout that still serves its users.
+ *
+ * A sweep never sends a Kubernetes API request that it read from the saved state. It builds every write again from the
+ * saved names and kinds.
+ */
+export const runSweepCommand = async (input: ControlInput): Promise<JobResult> => {
+  const targets = await listTargetRollouts(input);
+  if (!targets.ok) return targets.problem;
+  const entries: RolloutEntry[] = [];
+  const queue = [...targets.value];
+  const drainSweepQueue = async (): Promise<void> => {
+    for (let target = queue.shift(); target !== undefined; target = queue.shift()) {
+      const entry = await recoverRolloutIfOrphaned(input, target);
+      if (entry !== null) entries.push(entry);
+    }
+  };
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_SWEEPS }, drainSweepQueue));
+  // A reservation is stale only once its release has been swept.
+  for (const target of targets.value.filter(({ isReservation }) => isReservation)) {
+    const { owner, state } = await loadReleaseState(input.openStateStore(target));
+    if (owner === null && state.kind === 'none') await removeLockIfStale(input, target);
+  }
+  const reason = summarizeSweep(entries);
+  const rollouts = entries.flatMap(listMemberEntries);
+  return toJobResult({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });
+};
+
+const summarizeSweep = (entries: readonly RolloutEntry[]): Reason => {
+  const failedCount = entries.filter(({ failed }) => failed).length;
+  if (failedCount > 0) {
+    const text = `${failedCount} of ${entries.length} rollouts could not be recovered`;
+    return { code: 'sweep-failed', text, metric: null };
+  }
+  if (entries.length === 0) return { code: 'swept', text: 'No rollout is in progress', metric: null };
+  const text = entries.length === 1 ? 'Checked 1 rollout' : `Checked ${entries.length} rollouts`;
+  return { code: 'swept', text, metric: null };
+};
+
+const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout): Promise<RolloutEntry | null> => {
+  if (target.lockOnly === true) return removeLockIfStale(input, target);
+  const initialEntry = await loadRolloutEntry(input, target);
+  if (initialEntry?.rollout == null) return initialEntry;
+  const log = createRolloutPrefixedLog(input, initialEntry.rollout);
+  const deps = { ...input, store: input.openStateStore(target), log };
+  const holdEndsAt = getFailedCanaryExpiry(initialEntry.rollout);
+  if (holdEndsAt !== null && input.clock.now() < holdEndsAt && !(await hasPendingAbort(deps.store)))
+    return { ...initialEntry, note: `The failed canary is kept for debugging until ${formatTime(holdEndsAt)}` };
+
+  let chooseAction = chooseSweepAction;
+  if (needsManualAction(initialEntry.rollout)) {
+    const { finishedAt } = initialEntry.rollout;
+    const haltedAction = await findHaltedRolloutAction(deps, initialEntry.rollout);
+    if (haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
+    // The recovery that was chosen for the halted rollout applies only if no other run has changed that rollout in the
+    // meantime.
+    chooseAction = (saved) => (saved.finishedAt === finishedAt ? haltedAction : chooseSweepAction(saved));
+  }
+
+  const takeover = await takeOverRollout(deps, chooseAction, createContextForRollout);
+  if (takeover.kind === 'none') return null;
+  if (takeover.kind === 'held')
+    return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
+  if (takeover.kind !== 'taken') return { ...initialEntry, lock: 'free', note: takeover.why, failed: true };
+  const result = await runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  logImpactOfRecoveredRollout(deps, result);
+  const { outcome } = result;
+  const finalRollout = outcome.kind === 'finished' ? outcome.rollout : takeover.rollout;
+  return {
+    ...initialEntry,
+    rollout: finalRollout,
+    isTakenOver: true,
+    lock: 'free',
+    note: describeSweptRollout(finalRollout),
+    failed: finalRollout.phase === 'halted',
+  };
+};
+
+/** A lock that has no rollout state is taken over and deleted once it stops being renewed. */
+const removeLockIfStale = async (
+  input: ControlInput,
+  { namespace, deployment }: OpenRollout,
+): Promise<RolloutEntry> => {
+  const deps = { ...input, store: input.openStateStore({ namespace, deployment }) };
+  const takeover = await takeOverRollout(deps, () => ({ declined: 'A run has just started' }), createContextForRollout);
+  const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;
+  if (takeover.kind === 'held')
+    return { ...entry, lock: 'held', runUrl: takeover.runUrl, note: 'A run has just started' };
+  if (takeover.kind === 'failed') return { ...entry, lock: 'free', note: takeover.why, failed: true };
+  if (takeover.kind !== 'none')
+    return { ...entry, lock: 'free', note: 'A rollout has just started. Run the sweep again' };
+  return { ...entry, lock: 'free', note: 'Removed the stale lock of a run that ended before its rollout started' };
+};
+
+/**
+ * A sweep reconciles several rollouts concurrently, so each log line names its namespace and Deployment. The lines of a
+ * release of several already name their Deployment.
+ */
+const createRolloutPrefixedLog = ({ log }: ControlInput, { plan, members }: Rollout): ControlInput['log'] => {
+  const { namespace, deployment } = plan.target;
+  const prefix = members === undefined ? `${namespace}/${deployment}` : namespace;
+  return (entry) => log({ ...entry, group: 'Sweep', text: `${prefix}: ${entry.text}` });
+};
+
+/**
+ * True if a rollout halted after stable's update had begun. The healthy version is then serving the users, and an
+ * automatic retry would send them to the unhealthy version again.
+ */
+const needsManualAction = ({ phase, committedAt }: Rollout): boolean => phase === 'halted' && committedAt !== null;
+
+/** Every sweep reports a halted rollout as failed until a person resolves it. */
+const HALTED_ENTRY_FIELDS = { note: 'Halted. Manual action is required', failed: true } as const;
+
+const COMMAND_READ_TIMEOUT_MS = 10_000;
+
+const hasPendingAbort = async (store: StateStore): Promise<boolean> => {
+  const pendingCommand = await store.takePendingCommand(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
+  return pendingCommand.kind === 'ok' && pendingCommand.value?.name === 'abort';
+};
+
+const HOTFIX_REASON: Reason = {
+  code: 'stable-changed',
+  text: 'Another version was deployed to stable after the halt',
+  metric: null,
+};
+
+/**
+ * True if stable is ready with a version other than the old one, the released one, or the one it had when the rollout
+ * halted.
+ */
+const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: VersionStatus | null): boolean => {
+  if (stable === null || !stable.rolledOut || stable.ready === 0 || stable.isReleased === true) return false;
+  const stableAtHalt = observation?.stable;
+  return (
+    !isStableOnOldVersion(plan, stable) &&
+    (stableAtHalt?.version ?? stableAtHalt?.template) !== (stable.version ?? stable.template)
+  );
+};
+
+/**
+ * Chooses what a sweep does with a rollout that halted during its promotion. Returns null unless a command is pending,
+ * stable got a hotfix, or the version that serves the users has no ready pods.
+ */
+const findHaltedRolloutAction = async (
+  input: ControlInput & { readonly store: StateStore },
+  haltedRollout: Rollout,
+): Promise<TakeoverOptions | null> => {
+  const pendingCommand = await input.store.takePendingCommand(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
+  const command = pendingCommand.kind === 'ok' ? pendingCommand.value : null;
+  if (
+    command !== null &&
+    findCommandRejection(reopenSavedRollout(haltedRollout, null, input.clock.now()), command) === null
+  )
+    return { why: null };
+  const workload = findWorkloadAdapter(input, haltedRollout.plan);
+  if (workload === null || !canUndoPromotion(haltedRollout)) return null;
+  const members = listMembers(haltedRollout);
+  for (const member of members) {
+    const arms = await readVersionStatuses({ ...input, workload }, member);
+    if (arms === null) continue;
+    // A hotfix of one Deployment does not show whether the others should go back, so a person decides that.
+    if (members.length === 1 && isStableRunningHotfix(member, arms.stable)) return { why: HOTFIX_REASON };
+    const stage = findNeededFailover(member, arms);
+    const { deployment } = member.plan.target;
+    if (stage !== null) return { why: null, checks: true, failover: { deployment, stage, arms } };
+  }
+  return null;
+};
+
+const chooseSweepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
+  if (needsManualAction(saved)) return { declined: HALTED_ENTRY_FIELDS.note };
+  const isPaused = saved.phase === 'left' || saved.paused !== null;
+  return isPaused ? { why: null, checks: true } : { why: ORPHANED_ROLLOUT_REASON };
+};
+
+const describeSweptRollout = ({ phase, reason, metrics, committedAt, traffic }: Rollout): string => {
+  switch (phase) {
+    case 'promoted':
+      return 'Promotion finished';
+    case 'rolled-back':
+      return `Rolled back: ${reason?.text ?? ''}`;
+    case 'left':
+      if (committedAt !== null && traffic.wanted.canary === 0)
+        return 'Waiting for the deploy step. The canary had no ready pods, so stable has all traffic';
+      return metrics.some(({ noDataSince }) => noDataSince !== null)
+        ? 'Paused. There was no data to analyse'
+        : 'Paused. The canary is healthy';
+    default:
+      if (reason?.code === 'release-incomplete') return `Stable has the new version and all traffic. ${reason.text}`;
+      return `Could not be recovered: ${reason?.text ?? ''}`;
+  }
+};

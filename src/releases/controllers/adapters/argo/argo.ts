@@ -1,0 +1,268 @@
+// The adapter for Argo Rollouts. Its commands mirror argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
+
+import { createFinding } from '../../../../base/findings/finding.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
+  type KubeObject,
+  type WriteRequest,
+} from '../../../../base/kube/objects/objects.ts';
+import type {
+  ControllerSnapshot,
+  ControllerVersion,
+  ExternalController,
+} from '../../../../base/ports/external-controller.ts';
+import { asRecord, asString } from '../../../../base/util/shape.ts';
+import { ok, problem } from '../../../../base/util/units.ts';
+import { parseDeployment, toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';
+import { buildBooleanSpecFieldPatch, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
+import { getAnalysisRunListRef } from './analysis-runs.ts';
+import {
+  buildArgoReplicaSetListRequests,
+  chooseRevisionAnnotation,
+  findReplicaSetByHash,
+  getArgoPodTemplateRef,
+  getCurrentPodHash,
+  isWithinRollbackWindow,
+} from './replica-sets.ts';
+import { type ArgoVariant, findInvalidSpecMessage, isWaitingForApproval, readArgoReleaseStatus } from './status.ts';
+import {
+  BLUE_GREEN_STRATEGY_PATH,
+  buildArgoSteps,
+  CANARY_STRATEGY_PATH,
+  getCurrentStepIndex,
+  usesBlueGreenStrategy,
+} from './steps.ts';
+
+/**
+ * Builds a patch of the Rollout's status. It tests `currentPodHash` first, so that it cannot affect a later revision.
+ */
+export const buildRolloutStatusPatch = (
+  { ref, object }: ControllerSnapshot,
+  ...operations: readonly PatchOperation[]
+): WriteRequest => ({
+  ...buildJsonPatchRequest(ref, [
+    buildTestOperation('/status/currentPodHash', getCurrentPodHash(object)),
+    ...operations,
+  ]),
+  subresource: 'status',
+});
+
+/**
+ * Builds the requests that resume a Rollout. Unlike `kubectl argo rollouts promote`, this never skips a timed pause or
+ * a running analysis.
+ */
+const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['planCommand']> => {
+  const { object } = snapshot;
+  if (!isWaitingForApproval(object)) {
+    if (!isTrueAtPointer(object, '/spec/paused')) return problem('the release is not paused');
+    return ok(buildBooleanSpecFieldPatch(snapshot, 'paused', false));
+  }
+  const operations = [buildRemoveOperation('/status/pauseConditions')];
+  const isInconclusive =
+    getStringAtPointer(object, '/status/canary/currentStepAnalysisRunStatus/status') === 'Inconclusive';
+  if (isInconclusive)
+    operations.push(
+      buildAddOperation('/status/controllerPause', false),
+      buildAddOperation('/status/currentStepIndex', getCurrentStepIndex(object) + 1),
+    );
+  return ok([
+    buildRolloutStatusPatch(snapshot, ...operations),
+    ...buildBooleanSpecFieldPatch(snapshot, 'paused', false),
+  ]);
+};
+
+const createCommandRequestBuilder =
+  (variant: ArgoVariant): ExternalController['planCommand'] =>
+  (snapshot, command) => {
+    const { object } = snapshot;
+    if (command === 'resume') return buildResumeRequests(snapshot);
+    const stableHash = variant.stableHash(object);
+    // `pause`, `promote` and `abort` are refused once Argo Rollouts can no longer be stopped from promoting. It would
+    // clear `status.abort` while `promoteFull` is set, or for a revision within `rollbackWindow` (rollout/canary.go).
+    if (
+      isTrueAtPointer(object, '/status/promoteFull') ||
+      isWithinRollbackWindow(snapshot, stableHash) ||
+      stableHash === getCurrentPodHash(object)
+    )
+      return problem(
+        `${variant.title} is already promoting it and cannot be stopped. When it has finished, release the previous image`,
+      );
+    if (command === 'pause') return ok(buildBooleanSpecFieldPatch(snapshot, 'paused', true));
+    const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
+    const requests: WriteRequest[] = [];
+    if (!isTrueAtPointer(object, field))
+      requests.push(buildRolloutStatusPatch(snapshot, buildAddOperation(field, true)));
+    requests.push(...buildBooleanSpecFieldPatch(snapshot, 'paused', false));
+    return ok(requests);
+  };
+
+const checkWorkloadRef: ExternalController['checkCanStart'] = (snapshot) => {
+  const kind = getStringAtPointer(snapshot.object, '/spec/workloadRef/kind');
+  if (kind === '') return [];
+  if (kind !== 'Deployment')
+    return [
+      createFinding(
+        'controller-target-kind',
+        formatObjectRef(snapshot.ref),
+        `Its \`workloadRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
+        'Release it without this action',
+      ),
+    ];
+  const workload = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
+  if (workload === null || parseDeployment(workload).replicas === 0) return [];
+  const message = `Deployment ${workload.metadata.name} in its \`workloadRef\` still has pods, which would all get the new image at once`;
+  return [
+    createFinding(
+      'argo-workload-ref-pods',
+      formatObjectRef(snapshot.ref),
+      message,
+      'Scale the Deployment to 0, or set `workloadRef.scaleDown`',
+    ),
+  ];
+};
+
+const createRolloutReadinessCheck =
+  (variant: ArgoVariant): ExternalController['checkCanStart'] =>
+  (snapshot) => {
+    const invalidSpecMessage = findInvalidSpecMessage(snapshot.object);
+    if (invalidSpecMessage !== null)
+      return [
+        createFinding(
+          'argo-invalid-spec',
+          formatObjectRef(snapshot.ref),
+          `${variant.title} reports an invalid spec: ${invalidSpecMessage}`,
+          'Fix the Rollout, then re-run the job',
+        ),
+      ];
+    if (getCurrentPodHash(snapshot.object) !== '') return checkWorkloadRef(snapshot);
+    return [
+      createFinding(
+        'controller-not-ready',
+        formatObjectRef(snapshot.ref),
+        `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
+        'Check that the controller is running, then re-run the job',
+      ),
+    ];
+  };
+
+/**
+ * Returns the names of an Argo Rollout's stable and canary Services. With `pingPong`, two Services swap these roles at
+ * each promotion. An ALB uses them even if `stableService` and `canaryService` are set
+ * (rollout/trafficrouting/service_helper.go).
+ */
+const getStableAndCanaryServices = (rollout: KubeObject): readonly string[] => {
+  const readServiceNames = (base: string, ...keys: readonly string[]): readonly string[] =>
+    keys.map((key) => getStringAtPointer(rollout, `${base}/${key}`));
+  if (usesBlueGreenStrategy(rollout))
+    return readServiceNames(BLUE_GREEN_STRATEGY_PATH, 'activeService', 'previewService');
+  const fixedServices = readServiceNames(CANARY_STRATEGY_PATH, 'stableService', 'canaryService');
+  const pingPong = readServiceNames(`${CANARY_STRATEGY_PATH}/pingPong`, 'pingService', 'pongService');
+  const isAlb = getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting/alb`) !== undefined;
+  if (pingPong.join('') === '' || (!isAlb && fixedServices.join('') !== '')) return fixedServices;
+  return getStringAtPointer(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
+};
+
+const buildArgoVersionFromPodHash = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerVersion => ({
+  owner: findReplicaSetByHash(snapshot, hash),
+  deployment: snapshot.ref.name,
+  service: service || null,
+});
+
+const GATEWAY_API_PLUGIN_PATH = 'plugins/argoproj-labs~1gatewayAPI';
+
+const ROUTE_FIELD_PATHS: readonly string[] = [
+  ...['httpRoute', 'httpRoutes', 'grpcRoute', 'grpcRoutes'].map((key) => `${GATEWAY_API_PLUGIN_PATH}/${key}`),
+  'istio/virtualService',
+  'istio/virtualServices',
+  'nginx/stableIngress',
+  'nginx/stableIngresses',
+  'alb/ingress',
+  'alb/ingresses',
+  'traefik/weightedTraefikServiceName',
+  'apisix/route',
+];
+
+/**
+ * Returns the name of the first route in `trafficRouting`. Each field holds a name, an object with a name, or a list of
+ * those.
+ */
+const findRolloutRouteName = (rollout: KubeObject): string | undefined =>
+  ROUTE_FIELD_PATHS.flatMap(
+    (path) => getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting/${path}`) ?? [],
+  )
+    .map((route) => asString(route) ?? asString(asRecord(route)['name']) ?? '')
+    .find((name) => name !== '');
+
+export const createArgoRolloutsController = (variant: ArgoVariant): ExternalController => ({
+  title: variant.title,
+  kind: { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', plural: 'rollouts' },
+  permissions: [
+    {
+      group: 'argoproj.io',
+      resource: 'rollouts',
+      verbs: ['get', 'list', 'patch'],
+      why: 'start, follow and pause the release',
+    },
+    {
+      group: 'argoproj.io',
+      resource: 'rollouts/status',
+      verbs: ['patch'],
+      why: 'resume, promote and abort the release',
+    },
+    {
+      group: 'argoproj.io',
+      resource: 'analysisruns',
+      verbs: [],
+      optional: ['list'],
+      why: 'show analysis measurements',
+    },
+    { group: 'apps', resource: 'replicasets', verbs: ['list'], why: "match the Rollout's status to a revision" },
+  ],
+  returnsToStable: true,
+  startsWhilePromoting: true,
+  owns: () => true,
+  getTemplateOwner: getArgoPodTemplateRef,
+  listReads: buildArgoReplicaSetListRequests,
+  listOptionalReads: (snapshot) => [getAnalysisRunListRef(snapshot)],
+  checkCanStart: createRolloutReadinessCheck(variant),
+  listSteps: ({ object }) => buildArgoSteps(object),
+  paceMs: () => 5_000,
+  readVersions: (snapshot) => ({
+    stable: buildArgoVersionFromPodHash(
+      snapshot,
+      variant.stableHash(snapshot.object),
+      getStableAndCanaryServices(snapshot.object)[0],
+    ),
+    canary: buildArgoVersionFromPodHash(
+      snapshot,
+      getCurrentPodHash(snapshot.object),
+      getStableAndCanaryServices(snapshot.object)[1],
+    ),
+  }),
+  getRoutePlaceholder: ({ ref, object }) => findRolloutRouteName(object) ?? ref.name,
+  // `replaces` is the hash of the stable ReplicaSet that this release replaces. It is empty if the current version is
+  // already stable.
+  readBaseline: ({ object }) => ({
+    replaces: variant.stableHash(object) === getCurrentPodHash(object) ? '' : variant.stableHash(object),
+  }),
+  buildRevisionAnnotation: (snapshot, images, id) =>
+    chooseRevisionAnnotation(snapshot, variant.stableHash(snapshot.object), images, id),
+  read: (snapshot, revision) => readArgoReleaseStatus(snapshot, revision, variant),
+  planCommand: createCommandRequestBuilder(variant),
+  undo: (snapshot, command) => (command === 'pause' ? buildBooleanSpecFieldPatch(snapshot, 'paused', false) : []),
+});
+
+export const argoRolloutsController: ExternalController = createArgoRolloutsController({
+  title: 'Argo Rollouts',
+  stableHash: (rollout) => getStringAtPointer(rollout, '/status/stableRS'),
+  isSettled: (rollout) => getValueAtPointer(rollout, '/status/phase') === 'Healthy',
+});

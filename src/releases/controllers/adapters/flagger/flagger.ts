@@ -1,0 +1,191 @@
+// The adapter for Flagger. Its behaviour follows fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go
+// and deployment_controller.go.
+
+import { createFinding } from '../../../../base/findings/finding.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+} from '../../../../base/kube/objects/json-patch.ts';
+import { formatObjectRef, getCachedObject, type WriteRequest } from '../../../../base/kube/objects/objects.ts';
+import type { ControllerSnapshot, ExternalController } from '../../../../base/ports/external-controller.ts';
+import { ok, problem } from '../../../../base/util/units.ts';
+import { toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';
+import { buildBooleanSpecFieldPatch, getCountAtPointer, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
+import {
+  buildFlaggerSteps,
+  explainStalledWeights,
+  getAnalysisIntervalMs,
+  getFailedChecksThreshold,
+  isAnalysisSkipped,
+} from './analysis.ts';
+import { getWarningEventListRef } from './events.ts';
+import {
+  ANALYSIS_PHASES,
+  describePendingApprovalWebhook,
+  doesTargetPodSpecDifferFromPrimary,
+  getCanaryPhase,
+  getPrimaryDeploymentRef,
+  getTargetDeploymentRef,
+  hasPromotionFailed,
+  isPromotionInProgress,
+  readFlaggerReleaseStatus,
+  readFlaggerRevisionMarkers,
+} from './status.ts';
+
+const getApexServiceName = (snapshot: ControllerSnapshot): string =>
+  getStringAtPointer(snapshot.object, '/spec/service/name') || getTargetDeploymentRef(snapshot).name;
+
+/** Flagger has no abort command. Setting `failedChecks` to the threshold makes it roll back at its next interval. */
+const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['planCommand']> => {
+  const { ref, object } = snapshot;
+  if (isPromotionInProgress(snapshot) || isAnalysisSkipped(object))
+    return problem('Flagger cannot abort a promotion. When it has finished, release the previous image');
+  if (!ANALYSIS_PHASES.includes(getCanaryPhase(snapshot)))
+    return problem('Flagger cannot abort before its analysis has started. The canary has no traffic yet');
+  const requests: WriteRequest[] = [];
+  const threshold = getFailedChecksThreshold(object);
+  if (getCountAtPointer(object, '/status/failedChecks') < threshold) {
+    const failedChecksPatch = buildJsonPatchRequest(ref, [
+      buildTestOperation('/status/lastAppliedSpec', readFlaggerRevisionMarkers(snapshot).hash),
+      buildAddOperation('/status/failedChecks', threshold),
+    ]);
+    requests.push({ ...failedChecksPatch, subresource: 'status' });
+  }
+  requests.push(...buildBooleanSpecFieldPatch(snapshot, 'suspend', false));
+  return ok(requests);
+};
+
+const buildFlaggerCommandRequests: ExternalController['planCommand'] = (snapshot, command) => {
+  const gate = describePendingApprovalWebhook(snapshot);
+  const gateProblem = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
+  if (command === 'abort') return buildAbortRequests(snapshot);
+  if (command === 'resume') {
+    if (isTrueAtPointer(snapshot.object, '/spec/suspend'))
+      return ok(buildBooleanSpecFieldPatch(snapshot, 'suspend', false));
+    return gate === null ? problem('the release is not paused') : gateProblem;
+  }
+  if (isPromotionInProgress(snapshot) || isAnalysisSkipped(snapshot.object))
+    return problem('Flagger is already promoting it');
+  if (command === 'pause') return ok(buildBooleanSpecFieldPatch(snapshot, 'suspend', true));
+  if (getCanaryPhase(snapshot) === 'Waiting') return gateProblem;
+  return ok([
+    ...buildBooleanSpecFieldPatch(snapshot, 'skipAnalysis', true),
+    ...buildBooleanSpecFieldPatch(snapshot, 'suspend', false),
+  ]);
+};
+
+/**
+ * Reports a Flagger Canary whose weights would stop increasing, so that the release would never finish. Without
+ * `spec.provider` this is only a warning, because Flagger may be running with `-mesh-provider=kubernetes`, which
+ * ignores the weights.
+ */
+const checkAnalysisCanFinish: ExternalController['checkCanStart'] = (snapshot) => {
+  const stallReason = explainStalledWeights(snapshot.object);
+  if (stallReason === null) return [];
+  const message = `The release would never finish, because ${stallReason}`;
+  const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
+  if (getStringAtPointer(snapshot.object, '/spec/provider') !== '')
+    return [createFinding('flagger-never-finishes', formatObjectRef(snapshot.ref), message, advice)];
+  const conditionalMessage = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stallReason}`;
+  return [
+    createFinding('flagger-never-finishes', formatObjectRef(snapshot.ref), conditionalMessage, advice, {
+      severity: 'warning',
+    }),
+  ];
+};
+
+const checkCanaryReadyForRelease: ExternalController['checkCanStart'] = (snapshot) => {
+  const kind = getStringAtPointer(snapshot.object, '/spec/targetRef/kind');
+  if (kind !== 'Deployment')
+    return [
+      createFinding(
+        'controller-target-kind',
+        formatObjectRef(snapshot.ref),
+        `Its \`targetRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
+        'Release it without this action',
+      ),
+    ];
+  if (/^(?:|Initializing|Terminat.*)$/.test(getCanaryPhase(snapshot)))
+    return [
+      createFinding(
+        'controller-not-ready',
+        formatObjectRef(snapshot.ref),
+        `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${toSanitizedLine(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`,
+        'Re-run the job when the phase is Initialized',
+      ),
+    ];
+  const failedPromotionMessage =
+    'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
+  if (hasPromotionFailed(snapshot))
+    return [
+      createFinding(
+        'flagger-failed-promotion',
+        formatObjectRef(snapshot.ref),
+        failedPromotionMessage,
+        `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`,
+      ),
+    ];
+  const skipAnalysisFinding = createFinding(
+    'flagger-skip-analysis',
+    formatObjectRef(snapshot.ref),
+    'Flagger skips its analysis and promotes any version that becomes ready',
+    'Remove `spec.skipAnalysis` to get a canary analysis',
+  );
+  return isAnalysisSkipped(snapshot.object) ? [skipAnalysisFinding] : checkAnalysisCanFinish(snapshot);
+};
+
+export const flaggerController: ExternalController = {
+  title: 'Flagger',
+  kind: { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', plural: 'canaries' },
+  permissions: [
+    {
+      group: 'flagger.app',
+      resource: 'canaries',
+      verbs: ['get', 'list', 'patch'],
+      why: 'follow and control the release',
+    },
+    { group: 'flagger.app', resource: 'canaries/status', verbs: ['patch'], why: 'abort the release' },
+    { group: '', resource: 'events', verbs: [], optional: ['list'], why: 'report why a check failed' },
+  ],
+  // Restoring stable's pod template does not abort a Flagger release. Flagger would continue the release with pods of
+  // the old version, and record the abandoned version's hash as promoted.
+  returnsToStable: false,
+  // A new release must wait until Flagger has finished promoting the previous one. The canary pods have traffic during
+  // a promotion, so a new image would serve users without any analysis.
+  startsWhilePromoting: false,
+  owns: () => true,
+  getTemplateOwner: (snapshot) => getTargetDeploymentRef(snapshot),
+  listReads: (snapshot) => [getPrimaryDeploymentRef(snapshot)],
+  listOptionalReads: (snapshot) => [getWarningEventListRef(snapshot)],
+  checkCanStart: checkCanaryReadyForRelease,
+  listSteps: ({ object }) => buildFlaggerSteps(object),
+  paceMs: ({ object }) => getAnalysisIntervalMs(object),
+  readVersions: (snapshot) => ({
+    stable: {
+      owner: getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)),
+      deployment: getPrimaryDeploymentRef(snapshot).name,
+      service: `${getApexServiceName(snapshot)}-primary`,
+    },
+    canary: {
+      owner: getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot)),
+      deployment: getTargetDeploymentRef(snapshot).name,
+      service: `${getApexServiceName(snapshot)}-canary`,
+    },
+  }),
+  getRoutePlaceholder: (snapshot) =>
+    getStringAtPointer(snapshot.object, '/spec/ingressRef/name') || getApexServiceName(snapshot),
+  readBaseline: readFlaggerRevisionMarkers,
+  mayHaveMissed: doesTargetPodSpecDifferFromPrimary,
+  buildRevisionAnnotation: (_snapshot, _images, id) => id,
+  read: (snapshot, revision) => {
+    const status = readFlaggerReleaseStatus(snapshot, revision);
+    return isTrueAtPointer(snapshot.object, '/spec/suspend') ? { ...status, wait: 'paused' } : status;
+  },
+  planCommand: buildFlaggerCommandRequests,
+  undo: (snapshot, command) => {
+    if (command === 'pause') return buildBooleanSpecFieldPatch(snapshot, 'suspend', false);
+    if (command === 'promote') return buildBooleanSpecFieldPatch(snapshot, 'skipAnalysis', false);
+    return [];
+  },
+};

@@ -1,0 +1,239 @@
+import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import type { CommandName } from '../../base/model/command.ts';
+import { isControllerReleaseOver } from '../../base/model/external.ts';
+import type { RolloutEntry, RunOutcome } from '../../base/model/outcome.ts';
+import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { isCommandForAnotherRollout } from '../../base/model/run-order.ts';
+import type { ControlSpec } from '../../base/model/spec.ts';
+import type { CommandSender } from '../../base/ports/host.ts';
+import { formatCommandRejection } from '../../core/rollout/machine/commands.ts';
+import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { findMissingMetricInputs } from '../../core/rollout/reconciler/sampling.ts';
+import { checkRbacPermissions } from '../../preflight/rbac.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { describeExternalControllerStatus } from '../../report/controllers/describe.ts';
+import { createOutcomeReason } from './adapters/shared.ts';
+import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
+import { findControllerObjectByName, listControllerObjects, markSnapshotStale, pollController } from './observe.ts';
+import { explainUnreachableUntilWeight, listControllerPermissions } from './prepare.ts';
+import { followControllerRelease } from './reconcile.ts';
+import { readControllerReleaseNote } from './release-note.ts';
+import {
+  explainReleaseOfAnotherRun,
+  findAnnotatedRelease,
+  isRerunAwaitingApprovalAtUntilWeight,
+  wasReleaseOfThisRunPromoted,
+} from './run-order.ts';
+import {
+  buildControllerCommandRequests,
+  createControllerReleaseNoteFromCluster,
+  getControllerStatus,
+  restoreTrackedRelease,
+  updateTrackedRelease,
+} from './track.ts';
+import { executeControllerCommand, saveControllerReleaseNote, sendFinalNotificationOfJob } from './write.ts';
+
+export type ControllerCommandInput = FollowContext & CommandSender & { readonly spec: ControlSpec };
+
+/**
+ * Returns the release that the external controller is running, even if this action did not start it. Returns null if
+ * none is in progress.
+ */
+export const findActiveControllerRelease = (input: FollowContext, snapshot: ControllerPoll): TrackedRelease | null => {
+  const annotatedRelease = findAnnotatedRelease(input, snapshot);
+  if (annotatedRelease !== null && !isControllerReleaseOver(getControllerStatus(annotatedRelease)))
+    return annotatedRelease;
+  const currentRelease = updateTrackedRelease(
+    input,
+    restoreTrackedRelease(
+      input,
+      snapshot,
+      createControllerReleaseNoteFromCluster(snapshot, snapshot.controller.getTemplateOwner(snapshot).name),
+    ),
+  );
+  const status = getControllerStatus(currentRelease);
+  return isControllerReleaseOver(status) || status.phase === 'unnoticed' ? null : currentRelease;
+};
+
+export const toControllerRolloutEntry = (
+  { snapshot, note, rollout }: TrackedRelease,
+  text: string | null = null,
+): RolloutEntry => ({
+  namespace: snapshot.ref.namespace,
+  deployment: note.deployment,
+  rollout,
+  // The report shows the rollout lock as held, because Flagger or Argo Rollouts continues the release even if this job
+  // ends.
+  lock: 'held',
+  runUrl: note.run.url,
+  note: text,
+  failed: false,
+});
+
+/**
+ * Explains why a command such as `resume` cannot be sent to Flagger or Argo Rollouts, or returns null if it can.
+ * Nothing is written to the cluster.
+ */
+const explainCommandRejection = (
+  input: ControllerCommandInput,
+  release: TrackedRelease,
+  name: CommandName,
+): string | null => {
+  const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
+  const rejectionReason =
+    explainReleaseOfAnotherRun(input, release) ??
+    input.mayNotSteer(release.rollout) ??
+    explainUnreachableUntilWeight(release.snapshot, input.spec.until);
+  if (rejectionReason !== null) return rejectionReason;
+  const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
+  if (isResumingUnfollowedRelease && findMissingMetricInputs(input.source, release.note.metrics) !== null)
+    return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
+  // If no job is monitoring the Flagger or Argo Rollouts release, `resume` is accepted even though nothing is paused.
+  // Its only effect is that this job starts monitoring the release.
+  if (isResumingUnfollowedRelease && getControllerStatus(release).wait === null) return null;
+  return requests.ok ? null : requests.problem;
+};
+
+const buildCommandSentOutcome = (release: TrackedRelease, name: CommandName, failed = false): RunOutcome => ({
+  kind: 'accepted',
+  reason: createOutcomeReason('handed-over', `Sent \`${name}\`. ${describeExternalControllerStatus(release.rollout)}`),
+  rollouts: [toControllerRolloutEntry(release)],
+  failed,
+});
+
+/**
+ * Decides what this job does after it has sent a command to Flagger or Argo Rollouts.
+ *
+ * If no other job is monitoring the release, this job takes over monitoring and reporting, except after `pause`.
+ * Otherwise it keeps polling only after `abort` or `promote`, in case the other job dies. An abort must be resent until
+ * it takes effect, and the spec change made by `promote` must be undone when the release ends.
+ */
+const followReleaseAfterCommand = async (
+  input: ControllerCommandInput,
+  release: TrackedRelease,
+  name: CommandName,
+): Promise<JobResult> => {
+  const { note } = release;
+  const endsAt = input.clock.now() + (input.spec.followed ?? note.timings).timeoutMs;
+  const shouldKeepFollowing = name === 'abort' || name === 'promote';
+  if (note.leftAt !== null && name !== 'pause') {
+    const adoptedRelease = { ...release, note: { ...note, leftAt: null } };
+    await saveControllerReleaseNote(input, adoptedRelease);
+    input.onReleaseStarted(release.snapshot.ref.namespace, note);
+    return followControllerRelease(input, adoptedRelease, { ...note.conduct, until: input.spec.until, endsAt });
+  }
+  const limits = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
+  if (shouldKeepFollowing) {
+    const { outcome } = await followControllerRelease(
+      { ...input, source: null, progress: () => undefined },
+      release,
+      limits,
+    );
+    const rollout = outcome.kind === 'finished' ? outcome.rollout : release.rollout;
+    return toJobResult(
+      buildCommandSentOutcome(
+        { ...release, rollout },
+        name,
+        rollout.phase !== (name === 'abort' ? 'rolled-back' : 'promoted'),
+      ),
+    );
+  }
+  const pollResponse = await pollController(input, markSnapshotStale(release.snapshot));
+  const updatedRelease =
+    pollResponse.kind === 'ok' ? updateTrackedRelease(input, release, pollResponse.value) : release;
+  if (note.leftAt !== null)
+    await Promise.all([
+      input.reportOtherRelease(updatedRelease.rollout),
+      sendFinalNotificationOfJob(input, updatedRelease),
+    ]);
+  return toJobResult(buildCommandSentOutcome(updatedRelease, name));
+};
+
+/**
+ * Sends a command to the Flagger or Argo Rollouts controller that manages the workload. Returns null if no controller
+ * does.
+ */
+export const sendCommandToController = async (
+  input: ControllerCommandInput,
+  name: CommandName,
+): Promise<JobResult | null> => {
+  const { spec, cluster } = input;
+  const subject = {
+    namespace: spec.namespace ?? cluster.defaultNamespace,
+    deployment: spec.deployment ?? '',
+    images: [],
+  };
+  const { snapshots } = await listControllerObjects(input, subject.namespace);
+  const controllerObject = await findControllerObjectByName(
+    input,
+    snapshots,
+    subject.deployment,
+    spec.followed?.isKindNamed,
+  );
+  if (controllerObject === null) return null;
+  const rbacFindings = await checkRbacPermissions(
+    cluster,
+    listControllerPermissions(controllerObject, { starts: false, steers: true }),
+    subject.namespace,
+    createApiCallTimeout(),
+  );
+  if (rbacFindings.length > 0) return toJobResult(buildRejectionFromFindings(rbacFindings, subject));
+  const pollResponse = await pollController(input, controllerObject);
+  if (pollResponse.kind !== 'ok')
+    return toJobResult(
+      buildRejectionFromFindings(
+        [toApiErrorFinding(pollResponse, formatObjectRef(controllerObject.ref), cluster.server)],
+        subject,
+      ),
+    );
+
+  const snapshot = pollResponse.value;
+  const release = findActiveControllerRelease(input, snapshot);
+  if (release === null && name === 'resume') {
+    // A `resume` job must report the release's outcome, even if Flagger or Argo Rollouts finished it after the earlier
+    // job ended at `until`.
+    const finishedRelease = findFinishedReleaseOfThisRun(input, snapshot);
+    if (finishedRelease !== null)
+      return followControllerRelease(input, finishedRelease, { until: null, onCancel: 'keep', endsAt: 0 });
+  }
+  const isOwnReleaseOver = release === null || explainReleaseOfAnotherRun(input, release) !== null;
+  if (isOwnReleaseOver && (name === 'resume' || name === 'promote') && wasReleaseOfThisRunPromoted(input, snapshot)) {
+    const reason = createOutcomeReason('already-running', "This run's release is already promoted");
+    return toJobResult({ kind: 'unchanged', reason, subject, findings: [] });
+  }
+  if (release === null)
+    return toJobResult(
+      buildRejectedRunOutcome(
+        'no-rollout',
+        `${snapshot.controller.title} has no release of ${formatObjectRef(snapshot.ref)} in progress`,
+        subject,
+      ),
+    );
+  const rejectionReason = explainCommandRejection(input, release, name);
+  if (rejectionReason !== null)
+    return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(rejectionReason), subject));
+
+  const { by, commandId: id, rolloutId } = input;
+  const isRepeat = name === 'resume' && isRerunAwaitingApprovalAtUntilWeight(input, release, spec.until);
+  const isNeeded = !isRepeat && buildControllerCommandRequests(release, getControllerStatus(release), name).ok;
+  let updatedRelease = release;
+  if (isNeeded) updatedRelease = await executeControllerCommand(input, release, { name, by, id, rolloutId, raw: name });
+  const failureReason = updatedRelease.note.asked.find((command) => command.id === id)?.refused ?? null;
+  if (failureReason !== null)
+    return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(failureReason), subject));
+  return followReleaseAfterCommand(input, updatedRelease, name);
+};
+
+/**
+ * Returns the finished release that is recorded in the annotation of the Flagger Canary or Argo Rollout. Returns null
+ * if there is none, or if this job may not control it.
+ */
+const findFinishedReleaseOfThisRun = (
+  input: ControllerCommandInput,
+  snapshot: ControllerPoll,
+): TrackedRelease | null => {
+  const note = readControllerReleaseNote(snapshot.object);
+  if (note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
+  const release = restoreTrackedRelease(input, snapshot, note);
+  return input.mayNotSteer(release.rollout) === null ? release : null;
+};

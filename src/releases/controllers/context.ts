@@ -1,0 +1,74 @@
+import type { ReleaseNote } from '../../base/model/external-note.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
+import type { ControllerSnapshot, ExternalController } from '../../base/ports/external-controller.ts';
+import type { Ms } from '../../base/util/units.ts';
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+
+/** The dependencies that a job needs to follow a release that Flagger or Argo Rollouts runs. */
+export interface FollowContext
+  extends Pick<
+    JobDependencies,
+    | 'cluster'
+    | 'source'
+    | 'workload'
+    | 'presets'
+    | 'clock'
+    | 'cancelled'
+    | 'log'
+    | 'progress'
+    | 'watch'
+    | 'notifier'
+    | 'readsLogs'
+  > {
+  readonly controllers: readonly ExternalController[];
+  /** Hides secrets in the release's annotation, which later jobs print. */
+  readonly hideSecrets: (note: ReleaseNote) => ReleaseNote;
+  /** The workflow run that this job belongs to. */
+  readonly run: RunInfo;
+  /**
+   * Called when this job starts or takes over a Flagger or Argo Rollouts release. From then on, the action's post step
+   * has cleanup to do.
+   */
+  readonly onReleaseStarted: (namespace: string, note: ReleaseNote) => void;
+  /**
+   * Posts the report for a release that another job started, wherever that job would have posted it, such as on its
+   * pull request. Returns false if any report failed.
+   */
+  readonly reportOtherRelease: (rollout: Rollout) => Promise<boolean>;
+}
+
+export interface ControllerPoll extends ControllerSnapshot {
+  readonly controller: ExternalController;
+  /** The time at which the controller's object and its related objects were last read in full. */
+  readonly at: Ms;
+}
+
+/** This job's current view of a release that Flagger or Argo Rollouts runs. */
+export interface TrackedRelease {
+  readonly snapshot: ControllerPoll;
+  readonly note: ReleaseNote;
+  readonly rollout: Rollout;
+  /** The RBAC error that prevents this job from aborting the release. Unset if no abort was denied. */
+  readonly abortDeniedMessage?: string;
+}
+
+const API_CALL_TIMEOUT_MS: Ms = 15_000;
+
+export const createApiCallTimeout = (): AbortSignal => AbortSignal.timeout(API_CALL_TIMEOUT_MS);
+
+/**
+ * Creates a timeout signal that also aborts when the run is cancelled. Calls made after the cancellation get only the
+ * timeout, so that cleanup can still run.
+ */
+export const createCancellableTimeout = ({ cancelled }: Pick<FollowContext, 'cancelled'>): AbortSignal =>
+  cancelled.aborted ? createApiCallTimeout() : AbortSignal.any([cancelled, createApiCallTimeout()]);
+
+export const sleepUnlessCancelled = (input: FollowContext, ms: Ms): Promise<void> =>
+  input.clock.sleepUntil(input.clock.now() + ms, createCancellableTimeout(input)).catch(() => undefined);
+
+export const logControllerReleaseMessage = (
+  { log, clock }: FollowContext,
+  text: string,
+  level: 'info' | 'warning' = 'info',
+): void => log({ at: clock.now(), group: 'Follow', level, text });

@@ -1,0 +1,267 @@
+import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../../base/findings/finding.ts';
+import { formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
+import { describeManagingTool } from '../../base/kube/objects/owner.ts';
+import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
+import { listPathsDifferingFromManifest } from '../../base/kube/objects/written-paths.ts';
+import { collectConfigChanges } from '../../base/model/config-changes.ts';
+import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '../../base/model/external-note.ts';
+import type { RunOutcome } from '../../base/model/outcome.ts';
+import { parseDeployment, toJson } from '../../core/workloads/deployment/read/shape.ts';
+import { areTemplatesSameVersion } from '../../core/workloads/deployment/read/template.ts';
+import { findConfigChanges } from '../../preflight/config-changes.ts';
+import { checkChangedManifestObjects } from '../../preflight/other-resources.ts';
+import { checkRbacPermissions } from '../../preflight/rbac.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { checkPodTemplate } from '../../preflight/validate-references.ts';
+import { createOutcomeReason, getRevisionAnnotation, podTemplateMatchesRevision } from './adapters/shared.ts';
+import { type ControllerPoll, createApiCallTimeout } from './context.ts';
+import { findPodTemplateObject, findVersionPodOwner, pollController } from './observe.ts';
+import {
+  type ControllerReleaseInput,
+  explainUnreachableUntilWeight,
+  listControllerPermissions,
+  prepareMetricAnalysis,
+} from './prepare.ts';
+import { readControllerReleaseNote } from './release-note.ts';
+import { buildPodTemplatePatch, type ReleaseVersion, resolveReleaseVersion } from './release-version.ts';
+import { buildControllerPlan, createControllerReleaseNoteFromCluster, readCurrentRevision } from './track.ts';
+import { listActiveCommands } from './write.ts';
+
+/** A Flagger or Argo Rollouts release that has passed its pre-flight checks. */
+export interface ControllerPreflight {
+  readonly kind: 'ready';
+  readonly snapshot: ControllerPoll;
+  readonly version: ReleaseVersion;
+  /** True if the pod template already has the requested version. */
+  readonly isTemplateApplied: boolean;
+  readonly note: ReleaseNote;
+  readonly permissions: readonly Permission[];
+  readonly findings: readonly Finding[];
+}
+
+export type ControllerPreflightResult =
+  | ControllerPreflight
+  | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
+  /**
+   * The requested version is already promoted, so nothing is released. `left` holds findings about the remaining
+   * differences between the inputs and the cluster.
+   */
+  | { readonly kind: 'unchanged'; readonly snapshot: ControllerPoll; readonly left: readonly Finding[] };
+
+const checkControllerCompatibility = (
+  { spec }: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  { holder, images }: ReleaseVersion,
+): readonly Finding[] => {
+  const where = formatObjectRef(snapshot.ref);
+  const findings: Finding[] = [];
+  const untilProblem = explainUnreachableUntilWeight(snapshot, spec.conduct.until);
+  if (untilProblem !== null) {
+    const advice = 'Use one of those weights, or `promotion`';
+    findings.push(createFinding('controller-until-weight', 'until', untilProblem, advice));
+  }
+
+  if (spec.judgement.pods !== undefined) {
+    const message = `${snapshot.controller.title} already monitors the pods of ${where}, so \`preset: pods\` is not supported`;
+    findings.push(createFinding('controller-pods-preset', 'metrics', message, 'Remove `preset: pods`'));
+  }
+
+  if (spec.judgement.logs !== undefined) {
+    const message = `${snapshot.controller.title} runs the release of ${where}, where \`preset: logs\` is not supported`;
+    findings.push(createFinding('controller-logs-preset', 'metrics', message, 'Remove `preset: logs`'));
+  }
+
+  const previousNote = readControllerReleaseNote(snapshot.object);
+  // If this action paused the previous release, that pause is lifted when the new release starts. A pause set by a user
+  // or another tool is never lifted, so it blocks the new release.
+  const isPausedByAction = previousNote !== null && listActiveCommands(previousNote).includes('pause');
+  const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
+  if (isPaused && !isPausedByAction && !podTemplateMatchesRevision(holder, { images, mark: null })) {
+    const message = `${where} is paused or suspended, so nothing would be released`;
+    findings.push(createFinding('controller-paused', where, message, 'Resume it, then re-run the job'));
+  }
+  return findings;
+};
+
+/**
+ * Dry-runs the pod template patch, to learn whether the API server accepts it and which defaults it adds. If a GitOps
+ * tool manages the template, no request is sent and the images are compared instead.
+ */
+const dryRunTemplateWrite = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  version: ReleaseVersion,
+): Promise<Pick<ControllerPreflight, 'isTemplateApplied' | 'findings'> & Pick<ReleaseNote, 'configChanges'>> => {
+  const { cluster, spec } = input;
+  const { holder, images, owner, template } = version;
+  const liveTemplate = parseDeployment(holder).template;
+  if (owner !== null) {
+    const isTemplateApplied = podTemplateMatchesRevision(holder, { images, mark: null });
+    const isAlreadyStable =
+      isTemplateApplied && podTemplateMatchesRevision(findVersionPodOwner(snapshot, 'stable'), { images, mark: null });
+    if (
+      !isAlreadyStable ||
+      spec.manifest === null ||
+      listPathsDifferingFromManifest(liveTemplate, template, '').length === 0
+    )
+      return { isTemplateApplied, findings: [] };
+    const message = `${describeManagingTool(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
+    return {
+      isTemplateApplied,
+      findings: [
+        createFinding(
+          'controller-manifest-same-images',
+          spec.manifest.file,
+          message,
+          'Run the action only for releases that change an image',
+        ),
+      ],
+    };
+  }
+  const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(holder));
+  const response = await cluster.send(write, { dryRun: true, signal: createApiCallTimeout() });
+  if (response.kind !== 'ok')
+    return {
+      isTemplateApplied: false,
+      findings: [toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server)],
+    };
+  const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: createApiCallTimeout() };
+  const newTemplate = parseDeployment(response.value).template;
+  const isTemplateApplied = areTemplatesSameVersion(newTemplate, liveTemplate);
+  if (spec.manifest === null) return { isTemplateApplied, findings: [] };
+  // During and after a failed release, the live template is not stable's, so a comparison would name the wrong keys.
+  const isLiveTemplateStable = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoted';
+  return {
+    isTemplateApplied,
+    findings: await checkPodTemplate(request, toJson(template)),
+    configChanges: isLiveTemplateStable
+      ? await findConfigChanges(request, liveTemplate, newTemplate)
+      : collectConfigChanges([]),
+  };
+};
+
+const explainControllerReadFailure = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  failure: Finding,
+): Promise<readonly Finding[]> => {
+  if (failure.code !== 'forbidden') return [failure];
+  const permissions = listControllerPermissions(snapshot, { starts: true, steers: true });
+  const rbacFindings = await checkRbacPermissions(
+    input.cluster,
+    permissions,
+    snapshot.ref.namespace,
+    createApiCallTimeout(),
+  );
+  return rbacFindings.length === 0 ? [failure] : rbacFindings;
+};
+
+/** Runs the pre-flight checks for an external controller's release, without writing. */
+export const runControllerPreflight = async (
+  input: ControllerReleaseInput,
+  initialSnapshot: ControllerPoll,
+): Promise<ControllerPreflightResult> => {
+  const { spec, cluster } = input;
+  const pollResponse = await pollController(input, initialSnapshot);
+  if (pollResponse.kind !== 'ok') {
+    const failure = toApiErrorFinding(pollResponse, formatObjectRef(initialSnapshot.ref), cluster.server);
+    return { kind: 'rejected', findings: await explainControllerReadFailure(input, initialSnapshot, failure) };
+  }
+
+  const snapshot = pollResponse.value;
+  const holder = findPodTemplateObject(snapshot);
+  const obstacles = snapshot.controller.checkCanStart(snapshot);
+  if (holder === null) {
+    if (hasErrors(obstacles)) return { kind: 'rejected', findings: obstacles };
+    const message = `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} does not exist`;
+    const finding = createFinding('controller-target-missing', formatObjectRef(snapshot.ref), message);
+    return { kind: 'rejected', findings: [finding] };
+  }
+
+  const version = resolveReleaseVersion(spec, snapshot, holder);
+  const startsRelease = version.owner === null;
+  const permissions = [
+    ...listControllerPermissions(snapshot, { starts: startsRelease, steers: startsRelease || spec.metrics.length > 0 }),
+    ...input.sourcePermissions,
+  ];
+  const rbacFindings = await checkRbacPermissions(cluster, permissions, snapshot.ref.namespace, createApiCallTimeout());
+  const earlyFindings = [
+    ...obstacles,
+    ...version.findings,
+    ...checkControllerCompatibility(input, snapshot, version),
+    ...rbacFindings,
+  ];
+  if (hasErrors(earlyFindings))
+    return { kind: 'rejected', findings: withoutAllowedWarnings(earlyFindings, spec.surroundings.allow) };
+
+  const {
+    isTemplateApplied,
+    findings: writeFindings,
+    configChanges,
+  } = await dryRunTemplateWrite(input, snapshot, version);
+  const revision = { ...readCurrentRevision(snapshot), images: version.images };
+  if (
+    isTemplateApplied &&
+    !hasErrors(writeFindings) &&
+    snapshot.controller.read(snapshot, revision).phase === 'promoted'
+  ) {
+    const otherChanges = await checkChangedManifestObjects(
+      cluster,
+      snapshot.ref.namespace,
+      spec.manifest,
+      createApiCallTimeout(),
+    );
+    return { kind: 'unchanged', snapshot, left: [...version.findings, ...otherChanges] };
+  }
+
+  const analysis = await prepareMetricAnalysis(input, snapshot, {
+    ...createControllerReleaseNoteFromCluster(snapshot, spec.deployment),
+    id: input.rolloutId,
+    run: input.run,
+    revision,
+    ...(configChanges && { configChanges }),
+  });
+  const findings = withoutAllowedWarnings(
+    [...earlyFindings, ...downgradeAllowedErrors(writeFindings, spec.surroundings.allow), ...analysis.findings],
+    spec.surroundings.allow,
+  );
+  if (hasErrors(findings)) return { kind: 'rejected', findings };
+  return { kind: 'ready', snapshot, version, isTemplateApplied, note: analysis.note, permissions, findings };
+};
+
+/** Builds the outcome of `command: plan` for a release that an external controller runs. */
+export const buildControllerPlanOutcome = ({
+  snapshot,
+  note,
+  version,
+  permissions,
+  findings,
+}: ControllerPreflight): RunOutcome => {
+  const plan = buildControllerPlan(snapshot, note);
+  const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION_ANNOTATION}`];
+  const templateChange = {
+    object: formatObjectRef(snapshot.controller.getTemplateOwner(snapshot)),
+    action: 'patch',
+    fields,
+  } as const;
+  const noteChange = {
+    object: formatObjectRef(snapshot.ref),
+    action: 'patch',
+    fields: [`metadata.annotations.${RELEASE_NOTE_ANNOTATION}`],
+  } as const;
+  return {
+    kind: 'planned',
+    reason: createOutcomeReason('planned', 'The plan was created. Nothing was changed'),
+    details: {
+      plan,
+      findings,
+      durationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
+      touches: version.owner === null ? [templateChange, noteChange] : [noteChange],
+      role: formatRoleYaml(permissions, snapshot.ref.namespace),
+      watchdogRole: null,
+      peak: null,
+      foresight: null,
+    },
+  };
+};

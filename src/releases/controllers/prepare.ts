@@ -1,0 +1,133 @@
+import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { DEPLOYMENT, formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
+import type { ReleaseNote } from '../../base/model/external-note.ts';
+import type { MetricSpec } from '../../base/model/metric-spec.ts';
+import { findPlaceholders } from '../../base/model/placeholders.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import type { Target } from '../../base/model/target.ts';
+import { formatWeight } from '../../base/util/format.ts';
+import { buildRolloutPlan } from '../../core/rollout/machine/make-plan.ts';
+import { validateMetrics } from '../../preflight/validate-metrics.ts';
+import type { ControllerPoll, FollowContext } from './context.ts';
+import { hasSplitTraffic } from './machine/analysis.ts';
+import { createWorkloadFromControllerPods, withControllerObjectNames } from './observe.ts';
+import { buildControllerPlan } from './track.ts';
+
+/** The inputs and dependencies for starting and following one release through an external controller. */
+export interface ControllerReleaseInput extends FollowContext {
+  readonly spec: Spec;
+  readonly rolloutId: string;
+  readonly sourcePermissions: readonly Permission[];
+}
+
+/**
+ * Lists the RBAC permissions needed to monitor a Flagger or Argo Rollouts release. `starts` adds the permissions to
+ * write the pod template, and `steers` those to send commands such as `abort`.
+ */
+export const listControllerPermissions = (
+  snapshot: ControllerPoll,
+  needs: { readonly starts: boolean; readonly steers: boolean },
+): readonly Permission[] => {
+  const permissions = snapshot.controller.permissions.map((permission): Permission => {
+    if (needs.steers || !permission.verbs.includes('patch')) return permission;
+    return { ...permission, verbs: permission.verbs.filter((verb) => verb !== 'patch'), optional: ['patch'] };
+  });
+  if (snapshot.controller.getTemplateOwner(snapshot).kind === DEPLOYMENT.kind) {
+    const verbs = needs.starts ? ['get', 'patch'] : ['get'];
+    permissions.push({ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'access the pod template' });
+  }
+  permissions.push(
+    { group: '', resource: 'pods', verbs: ['list'], why: 'distinguish canary pods from stable pods' },
+    { group: '', resource: 'pods/log', verbs: [], optional: ['get'], why: 'show the logs of failing canary pods' },
+  );
+  return permissions;
+};
+
+/** Explains why the `until` weight is never reached in the controller's steps. Returns null if it is. */
+export const explainUnreachableUntilWeight = (
+  snapshot: ControllerPoll,
+  until: Spec['conduct']['until'],
+): string | null => {
+  const weights = snapshot.controller.listSteps(snapshot).map(({ weight }) => weight);
+  if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
+  return `${formatWeight(until.weight)} is not a weight of ${formatObjectRef(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
+};
+
+/**
+ * Returns true if a query has a placeholder that expands differently for canary and stable. Under Flagger or Argo
+ * Rollouts, `{{deployment}}` and `{{service}}` do not always qualify, because both versions may share a Deployment name
+ * or a Service.
+ */
+const canQuerySeparateVersions = (query: string, target: Target): boolean =>
+  findPlaceholders(query).some(
+    ({ name }) =>
+      name === 'pods' ||
+      name === 'arm' ||
+      (name === 'service' && target.canaryService !== null) ||
+      (name === 'deployment' && target.canaryDeployment !== target.deployment),
+  );
+
+const getMainMetricQuery = (metric: MetricSpec): string => {
+  if (metric.kind === 'counted') return metric.requests;
+  if (metric.kind === 'latency') return metric.histogram;
+  return metric.query;
+};
+
+const checkMetricSeparatesVersions = (
+  metric: MetricSpec,
+  target: Target,
+  snapshot: ControllerPoll,
+): readonly Finding[] => {
+  const query = getMainMetricQuery(metric);
+  const selectsByName = findPlaceholders(query).some(({ name }) => name === 'deployment' || name === 'service');
+  if (!selectsByName || canQuerySeparateVersions(query, target)) return [];
+  const message = `The query would count canary and stable together, because they share that name under ${formatObjectRef(snapshot.ref)}`;
+  return [createFinding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
+};
+
+/**
+ * Validates this action's own metrics against stable's data, for a release that Flagger or Argo Rollouts runs. Adds
+ * their analysis settings to `note`, which is saved as an annotation on the Canary or Rollout.
+ */
+export const prepareMetricAnalysis = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  note: ReleaseNote,
+): Promise<{ readonly note: ReleaseNote; readonly findings: readonly Finding[] }> => {
+  const basePlan = buildControllerPlan(snapshot, note);
+  const steps = basePlan.steps.filter(hasSplitTraffic);
+  if (steps.length === 0 && input.spec.metrics.length > 0) {
+    const message = `${formatObjectRef(snapshot.ref)} has no weight between 0% and 100%, so there is no traffic to compare`;
+    return { note, findings: [createFinding('controller-no-split', 'metrics', message, 'Remove `metrics`')] };
+  }
+  const spec = steps.length === 0 ? input.spec : { ...input.spec, steps };
+  const target = withControllerObjectNames(basePlan.target, snapshot);
+  const presets = input.presets.map((preset) => ({
+    ...preset,
+    variants: preset.variants.filter(({ requests }) => canQuerySeparateVersions(requests, target)),
+  }));
+  const request = { ...input, spec, presets, workload: createWorkloadFromControllerPods(input.workload, snapshot) };
+  const metricsResult = await validateMetrics(
+    { ...request, now: input.clock.now(), signal: input.cancelled },
+    target,
+    snapshot.cache,
+  );
+  const planResult = buildRolloutPlan(spec, {
+    ...basePlan,
+    ...metricsResult,
+    settleMs: 0,
+    revertMs: 0,
+    readsPerPoll: 1,
+    smoke: [],
+  });
+  if (!planResult.ok) return { note, findings: [planResult.problem] };
+  const { metrics, judgement, timings, conduct, ahead } = planResult.value.plan;
+  return {
+    note: { ...note, metrics, judgement, timings, conduct, ...(ahead && { ahead }) },
+    findings: [
+      ...metricsResult.findings,
+      ...metrics.flatMap((metric) => checkMetricSeparatesVersions(metric, target, snapshot)),
+      ...planResult.value.findings,
+    ],
+  };
+};

@@ -1,0 +1,127 @@
+// Reads and writes the action's annotations on a Flagger Canary or an Argo Rollout.
+import { z } from 'zod';
+import { COMMAND_ANNOTATION } from '../../base/kube/objects/command-annotation.ts';
+import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestAbsentOperation,
+  buildTestOperation,
+} from '../../base/kube/objects/json-patch.ts';
+import { LAST_RELEASE_ANNOTATION } from '../../base/kube/objects/last-release.ts';
+import type { KubeObject, ObjectRef, WriteRequest } from '../../base/kube/objects/objects.ts';
+import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../../base/model/external-note.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import { planSchema } from '../../base/model/plan.ts';
+import { rolloutSchema } from '../../base/model/rollout.ts';
+import { pickWorkflowRunAttemptFields } from '../../base/model/run-order.ts';
+import {
+  containerImageSchema,
+  countSchema,
+  instantSchema,
+  objectNameSchema,
+  stringMapSchema,
+  textSchema,
+} from '../../base/model/schema.ts';
+import type { FollowContext } from './context.ts';
+
+const { run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges } = planSchema.shape;
+const { asked, steps, reason } = rolloutSchema.shape;
+
+const noteSchema = z.object({
+  id: objectNameSchema,
+  deployment: objectNameSchema,
+  revision: z.object({
+    images: z.array(containerImageSchema).min(1).max(100),
+    mark: textSchema.nullable(),
+    baseline: stringMapSchema,
+    wasThere: z.boolean(),
+  }),
+  startedAt: instantSchema,
+  leftAt: instantSchema.nullable(),
+  stop: reason,
+  told: textSchema,
+  tries: countSchema,
+  memos: rolloutSchema.shape.memos,
+  ...{ run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges, asked, steps },
+});
+
+/**
+ * Parses the annotation in which this action records a release on a Flagger Canary or Argo Rollout. Returns null if it
+ * is missing or invalid. It is validated because any user with write access to the object can change it.
+ */
+export const readControllerReleaseNote = (object: KubeObject): ReleaseNote | null => {
+  try {
+    return noteSchema.parse(JSON.parse(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? ''));
+  } catch {
+    return null;
+  }
+};
+
+/**
+ * The size above which step metrics are dropped from the annotation that records a release, because all annotations of
+ * an object share 256 KiB.
+ */
+const MAX_NOTE_LENGTH = 64 * 1024;
+
+const serializeControllerReleaseNote = (note: ReleaseNote): string => {
+  const json = JSON.stringify(note);
+  if (json.length <= MAX_NOTE_LENGTH) return json;
+  return JSON.stringify({ ...note, steps: note.steps.map((step) => ({ ...step, metrics: [] })) });
+};
+
+/**
+ * Builds a patch that sets or removes an annotation. It fails if another job has changed that annotation since the
+ * object was read.
+ */
+const buildAnnotationPatch = (
+  ref: ObjectRef,
+  { metadata }: KubeObject,
+  key: string,
+  value: string | null,
+): WriteRequest => {
+  const path = buildAnnotationPointer(key);
+  const guard =
+    metadata.annotations === undefined
+      ? [buildTestAbsentOperation('/metadata/annotations'), buildAddOperation('/metadata/annotations', {})]
+      : [buildTestOperation(path, metadata.annotations[key] ?? null)];
+  return buildJsonPatchRequest(ref, [
+    ...guard,
+    value === null ? buildRemoveOperation(path) : buildAddOperation(path, value),
+  ]);
+};
+
+/**
+ * Builds the patch that records a release in an annotation on the Flagger Canary or Argo Rollout. The patch removes the
+ * annotation if `note` is null.
+ */
+export const buildControllerReleaseNotePatch = (
+  { hideSecrets }: Pick<FollowContext, 'hideSecrets'>,
+  ref: ObjectRef,
+  object: KubeObject,
+  note: ReleaseNote | null,
+): WriteRequest =>
+  buildAnnotationPatch(
+    ref,
+    object,
+    RELEASE_NOTE_ANNOTATION,
+    note === null ? null : serializeControllerReleaseNote(hideSecrets(note)),
+  );
+
+/**
+ * Builds the patch that records, in an annotation, the workflow run whose release was promoted. Returns no request if
+ * the CI system does not number its runs.
+ */
+export const buildLastPromotedRunAnnotationPatch = (
+  ref: ObjectRef,
+  object: KubeObject,
+  run: RunInfo,
+): readonly WriteRequest[] =>
+  run.order === undefined
+    ? []
+    : [buildAnnotationPatch(ref, object, LAST_RELEASE_ANNOTATION, JSON.stringify(pickWorkflowRunAttemptFields(run)))];
+
+/** Builds the patch that removes a command annotation, which a user set with kubectl. */
+export const buildCommandAnnotationRemovalPatch = (ref: ObjectRef, object: KubeObject): WriteRequest =>
+  buildAnnotationPatch(ref, object, COMMAND_ANNOTATION, null);

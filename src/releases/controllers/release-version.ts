@@ -1,0 +1,91 @@
+// Builds the pod template of the version to release, and the patch that writes it.
+
+import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
+import { getManifestPodTemplate } from '../../base/kube/objects/manifest.ts';
+import { formatObjectRef, type KubeObject, type WriteRequest } from '../../base/kube/objects/objects.ts';
+import { findManagingTool, type ManagingTool } from '../../base/kube/objects/owner.ts';
+import { REVISION_ANNOTATION } from '../../base/model/external-note.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { asRecord, type UnknownRecord } from '../../base/util/shape.ts';
+import { asRecordArray, omitKeys, parseDeployment, toJson } from '../../core/workloads/deployment/read/shape.ts';
+import { assignImagesToContainers, type ImageChoice } from '../../core/workloads/deployment/version/images.ts';
+import {
+  checkManifestAgainstCluster,
+  withStableRestartMarkers,
+} from '../../core/workloads/deployment/version/manifest.ts';
+import { listPodTemplateImages } from './adapters/shared.ts';
+import type { ControllerPoll } from './context.ts';
+
+/** The version to release, together with the object that holds its pod template. */
+export interface ReleaseVersion extends ImageChoice {
+  readonly holder: KubeObject;
+  readonly template: UnknownRecord;
+  /** The GitOps tool that would revert the pod template, or null if the action may write it. */
+  readonly owner: ManagingTool | null;
+}
+
+const withContainerImages = (template: UnknownRecord, images: ImageChoice['images']): UnknownRecord => {
+  const spec = asRecord(template['spec']);
+  const withNewImage = (containerSpec: UnknownRecord): UnknownRecord => ({
+    ...containerSpec,
+    image: images.find(({ container }) => container === containerSpec['name'])?.image ?? containerSpec['image'],
+  });
+  const lists = ['containers', 'initContainers'].filter((list) => list in spec);
+  return {
+    ...template,
+    spec: { ...spec, ...Object.fromEntries(lists.map((list) => [list, asRecordArray(spec[list]).map(withNewImage)])) },
+  };
+};
+
+export const resolveReleaseVersion = (
+  { images, manifest }: Spec,
+  snapshot: ControllerPoll,
+  holder: KubeObject,
+): ReleaseVersion => {
+  const liveState = parseDeployment(holder);
+  const ref = snapshot.controller.getTemplateOwner(snapshot);
+  const managingTool = findManagingTool(holder, [['spec', 'template']]);
+  // Helm on its own does not count as a GitOps tool that owns the pod template, because it does not revert changes
+  // until its next upgrade.
+  const owner = managingTool?.tool === 'helm' ? null : managingTool;
+  if (manifest === null) {
+    const imageChoice = assignImagesToContainers({ ...liveState, title: ref.kind }, images);
+    return { ...imageChoice, holder, owner, template: withContainerImages(liveState.template, imageChoice.images) };
+  }
+  const template = withStableRestartMarkers(getManifestPodTemplate(manifest), liveState);
+  const findings: Finding[] = [];
+  if (manifest.deployment['kind'] === ref.kind) {
+    findings.push(...checkManifestAgainstCluster(manifest, liveState, ref.namespace));
+  } else {
+    findings.push(
+      createFinding(
+        'controller-manifest-kind',
+        `${manifest.file}:${manifest.places.deployment.line}`,
+        `The pod template is defined in ${formatObjectRef(ref)}`,
+        `Use a manifest that contains that ${ref.kind}`,
+      ),
+    );
+  }
+  return { holder, owner, template, findings, images: listPodTemplateImages({ ...holder, spec: { template } }) };
+};
+
+/**
+ * Builds one patch that writes the pod template and its revision annotation. The patch fails if the template has
+ * changed since it was read.
+ */
+export const buildPodTemplatePatch = (
+  snapshot: ControllerPoll,
+  { holder, template }: ReleaseVersion,
+  revisionAnnotation: string | null,
+): WriteRequest => {
+  const metadata = asRecord(template['metadata']);
+  const otherAnnotations = omitKeys(asRecord(metadata['annotations']), new Set([REVISION_ANNOTATION]));
+  const allAnnotations =
+    revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION_ANNOTATION]: revisionAnnotation };
+  const annotations = Object.keys(allAnnotations).length === 0 ? undefined : allAnnotations;
+  return buildJsonPatchRequest(snapshot.controller.getTemplateOwner(snapshot), [
+    buildTestOperation('/spec/template', toJson(parseDeployment(holder).template)),
+    buildAddOperation('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
+  ]);
+};

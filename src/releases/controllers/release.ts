@@ -1,0 +1,82 @@
+import type { ConfigFinding } from '../../base/findings/position.ts';
+import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
+import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import {
+  buildInvalidConfigRejection,
+  buildRejectedRunOutcome,
+  buildRejectionFromFindings,
+} from '../../base/model/rejection.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
+import { type ControllerPoll, logControllerReleaseMessage } from './context.ts';
+import { buildControllerPlanOutcome, runControllerPreflight } from './preflight.ts';
+import type { ControllerReleaseInput } from './prepare.ts';
+import { CONTROLLER_POLL_MS, followControllerRelease } from './reconcile.ts';
+import { startOrJoinRelease } from './start.ts';
+
+const listUnsupportedInputIssues = (
+  { followed }: Spec,
+  { controller, ref }: ControllerPoll,
+): readonly ConfigFinding[] =>
+  (followed?.foreign ?? []).map((issue) => ({
+    ...issue,
+    message: `${controller.title} manages this workload through ${formatObjectRef(ref)}. ${issue.message}`,
+  }));
+
+/**
+ * Runs the pre-flight checks for a Flagger or Argo Rollouts release. If there is nothing to release, but the controller
+ * may not have noticed a change yet, the checks are repeated after one of its intervals. A change that was just applied
+ * only starts a release then, and that release may fail.
+ */
+const runPreflightAfterControllerCatchesUp: typeof runControllerPreflight = async (input, initialSnapshot) => {
+  const preflightResult = await runControllerPreflight(input, initialSnapshot);
+  if (preflightResult.kind !== 'unchanged' || input.spec.command === 'plan') return preflightResult;
+  const { snapshot } = preflightResult;
+  if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return preflightResult;
+  logControllerReleaseMessage(
+    input,
+    `The pod template differs from stable's. Waiting one interval for ${snapshot.controller.title} to start a release`,
+  );
+  const waitMs = Math.min(snapshot.controller.paceMs(snapshot) + 2 * CONTROLLER_POLL_MS, input.spec.timeoutMs);
+  await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelled).catch(() => undefined);
+  return runControllerPreflight(input, initialSnapshot);
+};
+
+/** Starts a release through a Flagger Canary or an Argo Rollout, and follows it. */
+export const runControllerRelease = async (
+  input: ControllerReleaseInput,
+  initialSnapshot: ControllerPoll,
+): Promise<JobResult> => {
+  const { spec } = input;
+  const subject = {
+    namespace: initialSnapshot.ref.namespace,
+    deployment: spec.deployment,
+    images: listRequestedImages(spec),
+  };
+  const issues = listUnsupportedInputIssues(spec, initialSnapshot);
+  if (issues.length > 0) return toJobResult(buildInvalidConfigRejection(issues));
+  if (spec.command === 'rollback') {
+    const text = `${initialSnapshot.controller.title} manages this workload (${formatObjectRef(initialSnapshot.ref)}). To roll back, use \`command: run\` with the previous image`;
+    return toJobResult(buildRejectedRunOutcome('command-refused', text, subject));
+  }
+  logControllerReleaseMessage(
+    input,
+    `${initialSnapshot.controller.title} manages ${spec.deployment}, using the steps and analysis of ${formatObjectRef(initialSnapshot.ref)}`,
+  );
+  const preflightResult = await runPreflightAfterControllerCatchesUp(input, initialSnapshot);
+  if (input.cancelled.aborted)
+    return toJobResult(
+      buildRejectedRunOutcome('cancelled', 'The workflow run was cancelled before anything was changed', subject),
+    );
+  if (preflightResult.kind === 'rejected')
+    return toJobResult(buildRejectionFromFindings(preflightResult.findings, subject));
+  if (preflightResult.kind === 'unchanged')
+    return toJobResult(buildUnchangedOutcome(spec, subject, preflightResult.left));
+  if (spec.command === 'plan') return toJobResult(buildControllerPlanOutcome(preflightResult));
+
+  const endsAt = input.clock.now() + spec.timeoutMs;
+  const startResult = await startOrJoinRelease(input, preflightResult);
+  if (!startResult.ok) return toJobResult(buildRejectionFromFindings([startResult.problem], subject));
+  return followControllerRelease(input, startResult.value, { ...spec.conduct, endsAt });
+};

@@ -1,0 +1,286 @@
+// Starts or joins a release of Flagger or Argo Rollouts: writes the pod template and the release annotation.
+
+import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
+import { createFinding, type Finding, formatWarningText } from '../../base/findings/finding.ts';
+import { toSavedFindings } from '../../base/findings/saved.ts';
+import { readCommandAnnotation } from '../../base/kube/objects/command-annotation.ts';
+import { formatObjectRef, type WriteRequest } from '../../base/kube/objects/objects.ts';
+import { describeManagingTool } from '../../base/kube/objects/owner.ts';
+import { isControllerReleaseInProgress, isControllerReleaseOver, UNNOTICED_STATUS } from '../../base/model/external.ts';
+import {
+  type FollowedRevision,
+  isReleaseRecordForRevision,
+  pickNotifierState,
+  type ReleaseNote,
+} from '../../base/model/external-note.ts';
+import { formatDuration } from '../../base/util/format.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { getRevisionAnnotation, listPodTemplateImages, podTemplateMatchesRevision } from './adapters/shared.ts';
+import {
+  type ControllerPoll,
+  logControllerReleaseMessage,
+  sleepUnlessCancelled,
+  type TrackedRelease,
+} from './context.ts';
+import { applyControllerStatus } from './machine/apply-status.ts';
+import { findPodTemplateObject, findVersionPodOwner, markSnapshotStale, pollController } from './observe.ts';
+import type { ControllerPreflight } from './preflight.ts';
+import type { ControllerReleaseInput } from './prepare.ts';
+import { withWarningsAboutUnverifiedPromotion } from './reconcile.ts';
+import {
+  buildCommandAnnotationRemovalPatch,
+  buildControllerReleaseNotePatch,
+  buildLastPromotedRunAnnotationPatch,
+  readControllerReleaseNote,
+} from './release-note.ts';
+import { buildPodTemplatePatch, resolveReleaseVersion } from './release-version.ts';
+import { checkControllerRunOrder, findAnnotatedRelease, isTrackedReleasePromoted } from './run-order.ts';
+import {
+  getControllerStatus,
+  readCurrentRevision,
+  restoreTrackedRelease,
+  updateTrackedRelease,
+  withReleaseWarnings,
+} from './track.ts';
+import { buildUndoCommandRequests, listActiveCommands, sendRequestsInOrder, updateControllerObject } from './write.ts';
+
+const START_POLL_MS = 10_000;
+
+/**
+ * Describes the event that the job must wait for before there is a release to follow. Returns null if there is none.
+ */
+const describeStartBlocker = (
+  { version, isTemplateApplied }: ControllerPreflight,
+  snapshot: ControllerPoll,
+): string | null => {
+  const { controller } = snapshot;
+  if (version.owner !== null) {
+    if (podTemplateMatchesRevision(findPodTemplateObject(snapshot), { images: version.images, mark: null }))
+      return null;
+    return `${describeManagingTool(version.owner)} to sync the image to ${formatObjectRef(controller.getTemplateOwner(snapshot))}`;
+  }
+  const isBusy =
+    !controller.startsWhilePromoting && controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoting';
+  return isBusy && !isTemplateApplied ? `${controller.title} to finish promoting the previous release` : null;
+};
+
+interface StartSnapshots {
+  readonly snapshot: ControllerPoll;
+  /** The snapshot from the poll before `snapshot`. */
+  readonly before: ControllerPoll;
+}
+
+const waitUntilReleaseCanStart = async (
+  input: ControllerReleaseInput,
+  preflight: ControllerPreflight,
+): Promise<Result<StartSnapshots, Finding>> => {
+  const { note } = preflight;
+  const where = formatObjectRef(preflight.snapshot.ref);
+  let before = preflight.snapshot;
+  let lastMessage = '';
+  while (!input.cancelled.aborted) {
+    const pollResponse = await pollController(input, markSnapshotStale(before));
+    if (pollResponse.kind === 'missing') return problem(toApiErrorFinding(pollResponse, where, input.cluster.server));
+    const blocker = pollResponse.kind === 'ok' ? describeStartBlocker(preflight, pollResponse.value) : 'the API server';
+    if (pollResponse.kind === 'ok' && blocker === null && !input.cancelled.aborted)
+      return ok({ snapshot: pollResponse.value, before });
+    if (pollResponse.kind === 'ok') before = pollResponse.value;
+    if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
+      return problem(
+        createFinding(
+          'controller-start-timeout',
+          where,
+          `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${blocker}`,
+        ),
+      );
+    if (input.cancelled.aborted) break;
+
+    const message = `Waiting for ${blocker}`;
+    if (message !== lastMessage) {
+      lastMessage = message;
+      logControllerReleaseMessage(input, message);
+      const waitingState = { standing: { ...UNNOTICED_STATUS, doing: message }, commands: [] };
+      const { rollout } = restoreTrackedRelease(input, before, note);
+      input.progress(applyControllerStatus(rollout, waitingState, note, input.clock.now()));
+    }
+    await sleepUnlessCancelled(input, START_POLL_MS);
+  }
+  return problem(
+    createFinding('controller-start-cancelled', where, 'The workflow run was cancelled before anything was changed'),
+  );
+};
+
+/**
+ * Returns the pod template revision that this job will monitor, and whether the job has to write that revision itself.
+ */
+const chooseRevisionToFollow = (
+  input: ControllerReleaseInput,
+  preflight: ControllerPreflight,
+  { snapshot, before }: StartSnapshots,
+): { readonly revision: FollowedRevision; readonly shouldWrite: boolean } => {
+  const { images, owner } = preflight.version;
+  const { controller } = snapshot;
+  if (owner !== null) {
+    const baseline = controller.readBaseline(before);
+    return { revision: { images, mark: null, baseline, wasThere: preflight.isTemplateApplied }, shouldWrite: false };
+  }
+
+  const currentRevision = { ...readCurrentRevision(snapshot), images };
+  const isBusy = isControllerReleaseInProgress(controller.read(snapshot, readCurrentRevision(snapshot)));
+  const isStopped = (readControllerReleaseNote(snapshot.object)?.stop ?? null) !== null;
+  const isTemplateCurrent =
+    preflight.isTemplateApplied && podTemplateMatchesRevision(findPodTemplateObject(snapshot), currentRevision);
+  if (isTemplateCurrent && isBusy && !isStopped) return { revision: currentRevision, shouldWrite: false };
+
+  const stable = findVersionPodOwner(snapshot, 'stable');
+  // If the requested images are stable's, the release reuses the revision annotation from stable's pod template. The
+  // template is then identical to stable's, so the controller needs no canary analysis.
+  const isReturnToStable =
+    input.spec.manifest === null &&
+    podTemplateMatchesRevision(stable, { images, mark: null }) &&
+    (controller.returnsToStable || !isBusy);
+  // The pod template already equals stable's, so nothing is written. The job only reports the result that Flagger or
+  // Argo Rollouts has for the current configuration.
+  if (isReturnToStable && isTemplateCurrent && currentRevision.mark === getRevisionAnnotation(stable))
+    return { revision: currentRevision, shouldWrite: false };
+  const revisionAnnotation = isReturnToStable
+    ? getRevisionAnnotation(stable)
+    : controller.buildRevisionAnnotation(snapshot, images, input.rolloutId);
+  return { revision: { ...currentRevision, mark: revisionAnnotation, wasThere: false }, shouldWrite: true };
+};
+
+/**
+ * Reports the outcome of the previous release, whose annotation on the Canary or Rollout the new release overwrites.
+ * Otherwise the previous release's pull request would never get a result.
+ */
+const reportPreviousRelease = async (
+  input: ControllerReleaseInput,
+  previousNote: ReleaseNote,
+  snapshots: readonly ControllerPoll[],
+): Promise<void> => {
+  const finishedRelease = snapshots
+    .map((snapshot) => updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, previousNote)))
+    .find((release) => isControllerReleaseOver(getControllerStatus(release)));
+  if (finishedRelease === undefined) return;
+  const { rollout } = withWarningsAboutUnverifiedPromotion(finishedRelease);
+  void input.notifier?.reportAndFlush(rollout);
+  await input.reportOtherRelease(rollout);
+};
+
+const writePodTemplate = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  revision: FollowedRevision,
+): Promise<Finding | null> => {
+  const templateObject = findPodTemplateObject(snapshot);
+  const where = formatObjectRef(snapshot.controller.getTemplateOwner(snapshot));
+  if (templateObject === null) return createFinding('controller-target-missing', where, `${where} was deleted`);
+  const previousNote = readControllerReleaseNote(snapshot.object);
+  // A `promote` command from the previous release is undone first, so that this release does not skip its analysis.
+  const requests: WriteRequest[] = [];
+  if (previousNote !== null && listActiveCommands(previousNote).includes('promote'))
+    requests.push(...snapshot.controller.undo(snapshot, 'promote'));
+  const version = resolveReleaseVersion(input.spec, snapshot, templateObject);
+  requests.push(buildPodTemplatePatch(snapshot, version, revision.mark));
+  const writeProblem = await sendRequestsInOrder(input, requests);
+  if (writeProblem === null) return null;
+  // The write of the pod template may have succeeded even though its response was lost, so the template is read again
+  // before an error is reported.
+  const repoll = await pollController(input, markSnapshotStale(snapshot));
+  if (repoll.kind === 'ok' && podTemplateMatchesRevision(findPodTemplateObject(repoll.value), revision)) return null;
+  return toApiErrorFinding(writeProblem, where, input.cluster.server);
+};
+
+/**
+ * Writes this release's annotation, and removes the commands that the previous release left on the object. Returns any
+ * failure as a warning.
+ */
+const replaceControllerReleaseNote = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  note: ReleaseNote,
+  previousNote: ReleaseNote | null,
+): Promise<readonly string[]> => {
+  const previousRelease = previousNote === null ? null : findAnnotatedRelease(input, snapshot);
+  const writeProblem = await updateControllerObject(input, snapshot, (freshSnapshot) => {
+    const { ref, object } = freshSnapshot;
+    const requests: WriteRequest[] = [];
+    if (previousNote !== null) requests.push(...buildUndoCommandRequests(freshSnapshot, previousNote));
+    if (previousRelease !== null && isTrackedReleasePromoted(previousRelease))
+      requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, previousRelease.note.run));
+    requests.push(buildControllerReleaseNotePatch(input, ref, object, note));
+    if (readCommandAnnotation(object) !== null && !note.revision.wasThere)
+      requests.push(buildCommandAnnotationRemovalPatch(ref, object));
+    return requests;
+  });
+  if (writeProblem === null) return [];
+  return [`Could not annotate the release, so comment commands and sweeps will not find it: ${writeProblem.message}`];
+};
+
+/** Starts the release, joins it if it is already in progress, or waits until a GitOps tool has synced it. */
+export const startOrJoinRelease = async (
+  input: ControllerReleaseInput,
+  preflight: ControllerPreflight,
+): Promise<Result<TrackedRelease, Finding>> => {
+  const waitResult = await waitUntilReleaseCanStart(input, preflight);
+  if (!waitResult.ok) return waitResult;
+  const { snapshot, before } = waitResult.value;
+  // If a GitOps tool writes the pod template, the order of commits determines which version is released last. The check
+  // that an older workflow run does not overwrite a newer release is then skipped.
+  const orderProblem = preflight.version.owner === null ? checkControllerRunOrder(input, snapshot) : null;
+  if (orderProblem?.severity === 'error') return problem(orderProblem);
+
+  const { revision, shouldWrite } = chooseRevisionToFollow(input, preflight, waitResult.value);
+  const existingNote = readControllerReleaseNote(snapshot.object);
+  const joinedNote =
+    existingNote !== null && !shouldWrite && revision.wasThere && isReleaseRecordForRevision(existingNote, revision)
+      ? existingNote
+      : null;
+  const previousNote = joinedNote === null ? existingNote : null;
+  const { id, startedAt, asked, steps, leftAt } = joinedNote ?? { ...preflight.note, startedAt: input.clock.now() };
+  const fromImages = (joinedNote?.fromImages ?? listPodTemplateImages(findVersionPodOwner(before, 'stable'))).filter(
+    ({ container }) => revision.images.some((image) => image.container === container),
+  );
+  const note = {
+    ...preflight.note,
+    ...pickNotifierState(joinedNote),
+    ...(joinedNote?.configChanges && { configChanges: joinedNote.configChanges }),
+    revision,
+    fromImages,
+    id,
+    startedAt,
+    asked,
+    steps,
+  };
+
+  input.onReleaseStarted(snapshot.ref.namespace, note);
+  if (shouldWrite) {
+    const writeProblem = await writePodTemplate(input, snapshot, revision);
+    if (writeProblem !== null) return problem(writeProblem);
+  }
+  logControllerReleaseMessage(
+    input,
+    `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
+  );
+  // If a GitOps tool writes the pod template, the Canary or Rollout is only annotated when necessary. That is when
+  // `/canary` comments on a pull request must find the release, or when an earlier release's annotation must be
+  // replaced.
+  const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
+  const annotationWarnings = shouldAnnotate
+    ? await replaceControllerReleaseNote(input, snapshot, note, previousNote)
+    : [];
+  if (previousNote !== null) {
+    const repoll = await pollController(input, markSnapshotStale(snapshot));
+    const snapshots = [before];
+    if (repoll.kind === 'ok') snapshots.push(repoll.value);
+    await reportPreviousRelease(input, previousNote, snapshots);
+  }
+
+  const release = { ...restoreTrackedRelease(input, markSnapshotStale(snapshot), { ...note, leftAt }), note };
+  const findings = [...preflight.findings];
+  if (orderProblem !== null) findings.push(orderProblem);
+  const warnings = withoutAllowedWarnings(findings, input.spec.surroundings.allow);
+  const rollout = { ...release.rollout, findings: toSavedFindings(warnings) };
+  return ok(withReleaseWarnings({ ...release, rollout }, ...warnings.map(formatWarningText), ...annotationWarnings));
+};

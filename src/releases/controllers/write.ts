@@ -1,0 +1,226 @@
+import { readCommandAnnotation } from '../../base/kube/objects/command-annotation.ts';
+import { formatObjectRef, type WriteRequest } from '../../base/kube/objects/objects.ts';
+import type { CommandName, RecordedCommand, RolloutCommand } from '../../base/model/command.ts';
+import {
+  isReleaseRecordForRevision,
+  pickNotifierState,
+  type ReleaseNote,
+  withMergedCommands,
+} from '../../base/model/external-note.ts';
+import type { Reason } from '../../base/model/reason.ts';
+import type { CallProblem } from '../../base/ports/cluster.ts';
+import { toCanonicalJson } from '../../base/util/shape.ts';
+import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
+import {
+  buildCommandAnnotationRemovalPatch,
+  buildControllerReleaseNotePatch,
+  buildLastPromotedRunAnnotationPatch,
+  readControllerReleaseNote,
+} from './release-note.ts';
+import { isTrackedReleasePromoted } from './run-order.ts';
+import {
+  buildControllerCommandRequests,
+  getControllerStatus,
+  updateTrackedRelease,
+  withReleaseWarnings,
+} from './track.ts';
+
+/** Sends the requests in order, and stops at the first failure. Returns that failure, or null if all succeeded. */
+export const sendRequestsInOrder = async (
+  { cluster }: FollowContext,
+  requests: readonly WriteRequest[],
+): Promise<CallProblem | null> => {
+  for (const request of requests) {
+    const response = await cluster.send(request, { dryRun: false, signal: createApiCallTimeout() });
+    if (response.kind !== 'ok') return response;
+  }
+  return null;
+};
+
+const MAX_WRITE_ATTEMPTS = 4;
+
+/**
+ * Re-reads the controller's object, then builds and sends the requests. Retries if a write fails, unless RBAC denied
+ * it.
+ */
+export const updateControllerObject = async (
+  input: FollowContext,
+  snapshot: ControllerPoll,
+  buildRequests: (freshSnapshot: ControllerPoll, savedNote: ReleaseNote | null) => readonly WriteRequest[],
+): Promise<CallProblem | null> => {
+  for (let attempt = 1; ; attempt += 1) {
+    const response = await input.cluster.read(snapshot.ref, createApiCallTimeout());
+    if (response.kind !== 'ok') return response;
+    const requests = buildRequests({ ...snapshot, object: response.value }, readControllerReleaseNote(response.value));
+    const writeProblem = await sendRequestsInOrder(input, requests);
+    if (writeProblem === null || writeProblem.kind === 'forbidden' || attempt === MAX_WRITE_ATTEMPTS)
+      return writeProblem;
+  }
+};
+
+/**
+ * Saves a release in an annotation on the Flagger Canary or Argo Rollout. The annotation of a later release is never
+ * overwritten.
+ */
+export const saveControllerReleaseNote = (
+  input: FollowContext,
+  { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
+): Promise<CallProblem | null> =>
+  updateControllerObject(input, snapshot, ({ ref, object }, savedNote) => {
+    if (savedNote !== null && isReleaseRecordForRevision(savedNote, note.revision))
+      return [
+        buildControllerReleaseNotePatch(input, ref, object, {
+          ...withMergedCommands(note, savedNote),
+          ...pickNotifierState(savedNote),
+        }),
+      ];
+    return savedNote !== null && savedNote.startedAt > note.startedAt
+      ? []
+      : [buildControllerReleaseNotePatch(input, ref, object, note)];
+  });
+
+/**
+ * Lists the commands, such as `pause` or `promote`, whose changes may still be set in the spec of the Flagger Canary or
+ * Argo Rollout. These are the last accepted command and any accepted `promote`.
+ */
+export const listActiveCommands = ({ asked }: ReleaseNote): readonly CommandName[] => {
+  const acceptedCommands = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
+  return acceptedCommands.filter((name, index) => name === 'promote' || index === acceptedCommands.length - 1);
+};
+
+export const buildUndoCommandRequests = (snapshot: ControllerPoll, note: ReleaseNote): readonly WriteRequest[] =>
+  listActiveCommands(note).flatMap((name) => snapshot.controller.undo(snapshot, name));
+
+/**
+ * Removes this action's changes from the Flagger Canary or Argo Rollout after a release, except for the record of which
+ * run was promoted. With `keepsNote`, the release's annotation stays too, so that its result can still be reported.
+ */
+export const cleanUpControllerObject = async (
+  input: FollowContext,
+  release: TrackedRelease,
+  keepsNote = false,
+): Promise<TrackedRelease> => {
+  const writeProblem = await updateControllerObject(input, release.snapshot, (freshSnapshot, savedNote) => {
+    if (savedNote === null || !isReleaseRecordForRevision(savedNote, release.note.revision)) return [];
+    const { ref, object } = freshSnapshot;
+    const requests = [...buildUndoCommandRequests(freshSnapshot, savedNote)];
+    if (isTrackedReleasePromoted(release))
+      requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, savedNote.run));
+    if (!keepsNote) requests.push(buildControllerReleaseNotePatch(input, ref, object, null));
+    return requests;
+  });
+  if (writeProblem === null) return release;
+  return withReleaseWarnings(
+    release,
+    `Could not restore ${formatObjectRef(release.snapshot.ref)} (${writeProblem.message}). A sweep or the next run restores it`,
+  );
+};
+
+/**
+ * Resends the abort at each poll until the controller has acted, because the controller may overwrite the request or
+ * not be ready for it.
+ */
+export const sendPendingAbort = async (input: FollowContext, release: TrackedRelease): Promise<TrackedRelease> => {
+  const requests = buildControllerCommandRequests(release, getControllerStatus(release), 'abort');
+  if (release.note.stop === null || !requests.ok) return release;
+  const writeProblem = await sendRequestsInOrder(input, requests.value);
+  if (writeProblem === null || writeProblem.kind === 'conflict') return release;
+  if (writeProblem.kind === 'forbidden') return { ...release, abortDeniedMessage: writeProblem.message };
+  return withReleaseWarnings(release, `The abort request failed and will be retried: ${writeProblem.message}`);
+};
+
+/**
+ * Aborts a release of Flagger or Argo Rollouts, and then saves the reason in an annotation on the Canary or Rollout.
+ * The abort goes first, because the annotation only serves to explain it to other jobs.
+ */
+export const abortControllerRelease = async (
+  input: FollowContext,
+  release: TrackedRelease,
+  reason: Reason,
+): Promise<TrackedRelease> => {
+  const updatedRelease = await sendPendingAbort(
+    input,
+    updateTrackedRelease(input, { ...release, note: withMergedCommands(release.note, { asked: [], stop: reason }) }),
+  );
+  await saveControllerReleaseNote(input, updatedRelease);
+  return updatedRelease;
+};
+
+/**
+ * Sends a command such as `pause` to Flagger or Argo Rollouts, and records its result as the last entry of the
+ * release's `asked` list.
+ */
+export const executeControllerCommand = async (
+  input: FollowContext,
+  release: TrackedRelease,
+  command: RolloutCommand,
+): Promise<TrackedRelease> => {
+  const { name, by, rolloutId } = command;
+  const at = input.clock.now();
+  const recordCommand = (rejectionReason: string | null): TrackedRelease => {
+    const recordedCommand: RecordedCommand = {
+      ...command,
+      id: command.id ?? `by-hand-${at}`,
+      at,
+      refused: rejectionReason,
+      acknowledged: true,
+    };
+    const text = `Aborted by ${by ?? 'a cluster user'}`;
+    const stop =
+      name === 'abort' && rejectionReason === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
+    return updateTrackedRelease(input, {
+      ...release,
+      note: withMergedCommands(release.note, { asked: [recordedCommand], stop }),
+    });
+  };
+  if (rolloutId !== null && rolloutId !== release.note.id) return recordCommand('the command is for another release');
+  const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
+  if (!requests.ok) return recordCommand(requests.problem);
+  // The command is recorded in the release's annotation before it is carried out. That record is needed to undo the
+  // command's spec changes when the release ends.
+  let writeProblem = await saveControllerReleaseNote(input, recordCommand(null));
+  if (name === 'abort') return sendPendingAbort(input, recordCommand(null));
+  if (writeProblem === null) writeProblem = await sendRequestsInOrder(input, requests.value);
+  if (writeProblem === null) return recordCommand(null);
+  await saveControllerReleaseNote(input, recordCommand(writeProblem.message));
+  return recordCommand(writeProblem.message);
+};
+
+/**
+ * Handles a command that a user set as an annotation with kubectl. The job that succeeds in removing the annotation
+ * carries it out.
+ */
+export const handleCommandAnnotation = async (
+  input: FollowContext,
+  release: TrackedRelease,
+): Promise<TrackedRelease> => {
+  const { ref, object } = release.snapshot;
+  const command = readCommandAnnotation(object);
+  if (command === null || getControllerStatus(release).phase === 'unnoticed') return release;
+  const removalProblem = await sendRequestsInOrder(input, [buildCommandAnnotationRemovalPatch(ref, object)]);
+  if (removalProblem !== null) return release;
+  return executeControllerCommand(input, release, command);
+};
+
+/** Saves the notifier state in the release's annotation, if it has one. A failure at worst duplicates a message. */
+export const saveNotifierState = async (
+  input: FollowContext,
+  { snapshot, note, rollout }: TrackedRelease,
+): Promise<void> => {
+  const memos = input.notifier?.memos(rollout) ?? {};
+  const isAlreadySaved =
+    toCanonicalJson(readControllerReleaseNote(snapshot.object)?.memos ?? {}) === toCanonicalJson(memos);
+  if (isAlreadySaved || Object.keys(memos).length === 0) return;
+  await updateControllerObject(input, snapshot, ({ ref, object }, savedNote) =>
+    savedNote?.id === note.id ? [buildControllerReleaseNotePatch(input, ref, object, { ...savedNote, memos })] : [],
+  );
+};
+
+/**
+ * Sends a notification with the release's current state before this job stops monitoring it. The notification is
+ * recorded, so that the next job does not send it again.
+ */
+export const sendFinalNotificationOfJob = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
+  await input.notifier?.reportAndFlush(release.rollout);
+  await saveNotifierState(input, release);
+};

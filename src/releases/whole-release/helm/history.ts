@@ -1,0 +1,57 @@
+// Parses `helm history` to find which revisions were live, and which one a rollback should restore.
+import { asCount, asString, type UnknownRecord } from '../../../base/util/shape.ts';
+import type { Ms } from '../../../base/util/units.ts';
+
+export interface HelmRevision {
+  readonly number: number;
+  readonly status: string;
+  /** The revision that this rollback restored. Null for an install or an upgrade. */
+  readonly restores: number | null;
+  /** True if Helm completed this revision. */
+  readonly wasLive: boolean;
+  /** True for a rollback, also for one that failed and whose description no longer names its revision. */
+  readonly isRollback: boolean;
+  /** When Helm began the revision, by the clock of its machine. NaN if unknown. */
+  readonly updatedAt: Ms;
+}
+
+/**
+ * A Helm rollback marks the latest revision as superseded, even if it failed or was pending (`performRollback` in
+ * Helm's pkg/action/rollback.go). Only its description then shows that it never completed.
+ */
+const NEVER_COMPLETED_DESCRIPTION =
+  /^(?:(?:Upgrade|Release|Rollback) ".*" failed|Preparing upgrade$|Initial install underway$)/;
+
+export const parseHelmRevision = (entry: UnknownRecord): HelmRevision => {
+  const status = asString(entry['status']) ?? '';
+  const description = asString(entry['description']) ?? '';
+  const number = asCount(entry['revision']) ?? 0;
+  return {
+    number,
+    // A rollback that fails to wait is described as `Release "NAME" failed`, like a first install.
+    isRollback: /^Rollback /.test(description) || (number > 1 && /^Release ".*" failed/.test(description)),
+    updatedAt: Date.parse(asString(entry['updated']) ?? ''),
+    status,
+    restores: Number(/^Rollback to (\d+)$/.exec(description)?.[1]) || null,
+    wasLive: status === 'deployed' || (status === 'superseded' && !NEVER_COMPLETED_DESCRIPTION.test(description)),
+  };
+};
+
+export const isRevisionPending = (revision: Pick<HelmRevision, 'status'> | undefined): boolean =>
+  revision?.status.startsWith('pending') === true;
+
+/** Follows a chain of rollbacks to the install or upgrade that produced a revision's content. */
+const findOrigin = (history: readonly HelmRevision[], number: number): number => {
+  const restores = history.find((revision) => revision.number === number)?.restores ?? null;
+  return restores === null || restores >= number ? number : findOrigin(history, restores);
+};
+
+export const haveSameOrigin = (history: readonly HelmRevision[], a: number, b: number): boolean =>
+  findOrigin(history, a) === findOrigin(history, b);
+
+/** Finds the most recent revision that was live, and whose content differs from that of `current`. */
+export const findEarlierLiveRevision = (
+  history: readonly HelmRevision[],
+  current: HelmRevision,
+): HelmRevision | undefined =>
+  history.findLast(({ number, wasLive }) => wasLive && !haveSameOrigin(history, number, current.number));

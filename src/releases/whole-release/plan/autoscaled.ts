@@ -1,0 +1,74 @@
+// Finds the workloads of a release whose `replicas` would undo an autoscaler.
+
+import type { Finding } from '../../../base/findings/finding.ts';
+import { createFinding } from '../../../base/findings/finding.ts';
+import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER } from '../../../base/kube/objects/objects.ts';
+import { asRecord } from '../../../base/util/shape.ts';
+import { ok } from '../../../base/util/units.ts';
+import { buildMergePatchRequest, readLastAppliedConfig } from '../objects/apply.ts';
+import { getReplicaCount, withAutoscaledReplicas } from '../objects/replicas.ts';
+import { isRollingWorkloadKind } from '../objects/workloads.ts';
+import type { ResultOrFindings } from '../source.ts';
+import type { PlannedObject } from './compare.ts';
+import { isSameKubeObject } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { listLiveObjects } from './planning.ts';
+
+const declaresReplicas = (workload: KubeObject | null | undefined): boolean =>
+  asRecord(workload?.['spec'])['replicas'] != null;
+
+/** Lists the autoscaled workloads whose files set `replicas`, or did so in the last release. */
+export const findAutoscaledWorkloads = async (
+  planning: PlanningContext,
+  { via, installed = [], helm }: DesiredRelease,
+  items: readonly PlannedObject[],
+  deleted: readonly ObjectRef[],
+): Promise<ResultOrFindings<readonly PlannedObject[]>> => {
+  const { namespace } = planning;
+  const candidates = items.filter(({ ref, live, desired }) => {
+    if (via === 'followers' || live === null || !isRollingWorkloadKind(ref) || ref.namespace !== namespace)
+      return false;
+    if (declaresReplicas(desired)) return true;
+    // A server-side apply leaves a dropped field to the autoscaler, which owns it.
+    if (helm?.isServerSide) return false;
+    return declaresReplicas(
+      installed.find((old) => isSameKubeObject(namespace, old, live)) ?? readLastAppliedConfig(live),
+    );
+  });
+  if (candidates.length === 0) return ok([]);
+  const autoscalers = await listLiveObjects(planning, HORIZONTAL_POD_AUTOSCALER);
+  if (!autoscalers.ok) return autoscalers;
+  // KEDA's ScaledObject owns a HorizontalPodAutoscaler, which is deleted with it.
+  const isDeleted = ({ kind, metadata }: KubeObject): boolean =>
+    [{ kind, name: metadata.name }, ...(metadata.ownerReferences ?? [])].some((object) =>
+      deleted.some((ref) => ref.kind === object.kind && ref.name === object.name),
+    );
+  const targets = autoscalers.value
+    .filter((autoscaler) => !isDeleted(autoscaler))
+    .map(({ spec }) => asRecord(asRecord(spec)['scaleTargetRef']));
+  return ok(candidates.filter(({ ref }) => targets.some(({ kind, name }) => kind === ref.kind && name === ref.name)));
+};
+
+export const withAutoscaledSize = (item: PlannedObject): PlannedObject => {
+  if (item.live === null) return item;
+  const next = withAutoscaledReplicas(item.next, item.live);
+  return { ...item, next, request: buildMergePatchRequest(item.ref, item.live, next, false) };
+};
+
+export const checkAutoscaledReplicas = (
+  { helm }: DesiredRelease,
+  { ref, live, next }: PlannedObject,
+): readonly Finding[] => {
+  if (live === null || withAutoscaledReplicas(next, live) === next) return [];
+  const where = `${ref.kind} ${ref.name}`;
+  const sizes = `from ${getReplicaCount(live)} to ${getReplicaCount(next)} pods`;
+  if (helm?.rollbackTo === undefined) {
+    const message = `${where} keeps the size that its autoscaler set. Its \`replicas\` would have shrunk it ${sizes}`;
+    return [createFinding('replicas-left-to-autoscaler', where, message)];
+  }
+  const message = `\`helm rollback\` shrinks ${where} ${sizes}. Its size is restored at once, but requests may fail until the new pods are ready`;
+  return [
+    createFinding('rollback-resets-replicas', where, message, 'To avoid that, release the earlier commit instead'),
+  ];
+};

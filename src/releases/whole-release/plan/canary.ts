@@ -1,0 +1,263 @@
+// Connects a release of several objects, such as a Helm chart, to the regular pre-flight checks. Passes them the
+// release's Deployment, and adds the other objects to the resulting rollout plan.
+import type { RuleId } from '../../../base/findings/catalog/index.ts';
+import type { Finding } from '../../../base/findings/finding.ts';
+import {
+  isSameConfigMapOrSecret,
+  listReferencedConfigMapsAndSecrets,
+} from '../../../base/kube/objects/config-names.ts';
+import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  getApiGroup,
+  type KubeObject,
+  type ObjectRef,
+  toCacheKey,
+  type WriteRequest,
+} from '../../../base/kube/objects/objects.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
+import type { PlannedApplication } from '../../../base/model/application.ts';
+import { collectConfigChanges } from '../../../base/model/config-changes.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import { listTargetPortMoves } from '../../../base/model/service-ports.ts';
+import type { ImageChange, Manifest, PlannedChart, Spec } from '../../../base/model/spec.ts';
+import type { Target } from '../../../base/model/target.ts';
+import type { Cluster } from '../../../base/ports/cluster.ts';
+import { asRecord } from '../../../base/util/shape.ts';
+import type { Json } from '../../../base/util/units.ts';
+import { adaptCopiesToOtherCanaries } from '../../../core/workloads/deployment/canary/group-copies.ts';
+import { toJson } from '../../../core/workloads/deployment/read/shape.ts';
+import { listChangedConfigKeys } from '../../../preflight/config-changes.ts';
+import type { ReadyPreflight } from '../../../preflight/preflight.ts';
+import { findGeneratedSecretName } from '../objects/additions.ts';
+import { withoutServerSetFields } from '../objects/merge.ts';
+import {
+  getWorkloadPodTemplate,
+  listWorkloadImages,
+  matchImagesByRepository,
+  toPinnedImage,
+  withPinnedImages,
+  withPodTemplateAnnotation,
+} from '../objects/workloads.ts';
+import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
+import type { PlanningContext } from './planning.ts';
+import { withEarlyNetworkPolicies } from './prerequisites.ts';
+import { listPortChanges, removesRouteBackend } from './service-ports.ts';
+
+/**
+ * Selects the entries of the `image` input that apply to stable. A container of stable gets a new image if it already
+ * runs an image from the same repository. An image is left out if only the other workloads, from the `followers` input,
+ * use its repository.
+ */
+const selectImagesForStable = (
+  { spec, stable }: PlanningContext,
+  { items }: ApplicationPlan,
+): readonly ImageChange[] => {
+  if (stable === null) return spec.images;
+  const runningRepositories = [stable, ...items.map(({ next }) => next)]
+    .flatMap(listWorkloadImages)
+    .map(({ image }) => getImageRepository(image));
+  const keptImages = spec.images.filter(
+    ({ container, image }) => container !== null || !runningRepositories.includes(getImageRepository(image)),
+  );
+  const matchedImages = matchImagesByRepository(
+    stable,
+    spec.images.map(({ image }) => image),
+  );
+  return [
+    ...keptImages,
+    ...matchedImages.filter((match) => !keptImages.some(({ container }) => container === match.container)),
+  ];
+};
+
+/**
+ * Adds the Helm chart's objects and Deployment to the rollout's configuration. Pre-flight uses them to determine which
+ * version serves users during the promotion, and which update strategy stable will use.
+ */
+const addHelmChartToRolloutSpec = (
+  { application, namespace, spec }: PlanningContext,
+  { plan, items }: ApplicationPlan,
+): Spec => {
+  if (plan.helm === undefined) return spec;
+  const helm = application.getHelmClient(namespace);
+  const stableKey = toCacheKey(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
+  const deployment = items.find(({ ref }) => toCacheKey(ref) === stableKey)?.next;
+  const chart: PlannedChart = {
+    objects: items.map(({ ref }) => ref),
+    ...(deployment !== undefined && { deployment }),
+    replacesObjects: helm?.ok === true && helm.value.command.has('--force', '--force-replace'),
+  };
+  return { ...spec, chart };
+};
+
+/**
+ * Builds the configuration with which pre-flight plans one canary. `planning.spec` must be that Deployment's own.
+ * Returns null if no entry of `image` is for stable.
+ */
+export const buildRolloutSpecFromReleasePlan = (
+  planning: PlanningContext,
+  applicationPlan: ApplicationPlan,
+  { stable, next, restartsStable }: PlannedCanary,
+): Spec | null => {
+  const { rolloutId, namespace } = planning;
+  const retargetedServices = listPortChanges(applicationPlan.items, stable)
+    .filter((change) => listTargetPortMoves(change).length > 0)
+    .map(({ service }) => service);
+  const spec = { ...addHelmChartToRolloutSpec(planning, applicationPlan), retargetedServices };
+  const { plan } = applicationPlan;
+  if (next === null) {
+    const images = selectImagesForStable(planning, applicationPlan);
+    return images.length === 0 ? null : { ...spec, images };
+  }
+  const deployment = withoutServerSetFields(
+    restartsStable ? withPodTemplateAnnotation(next, CONFIG_VERSION_ANNOTATION, rolloutId) : next,
+  );
+  const start = { line: 1, column: 1 };
+  const places = { deployment: start, namespace: start, selector: start, template: start };
+  return {
+    ...spec,
+    manifest: { file: plan.via, deployment: deployment as Manifest['deployment'], namespace, places, others: [] },
+  };
+};
+
+/**
+ * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
+ * hooks, ServiceAccounts and PriorityClasses.
+ */
+export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, applicationPlan: ApplicationPlan): Cluster => {
+  const { items, configHooks, plan } = applicationPlan;
+  const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
+    [...items, ...configHooks].find(
+      (item) =>
+        toCacheKey(item.ref) === toCacheKey(ref) ||
+        (ref.kind === 'Secret' && findGeneratedSecretName(item.next) === ref.name),
+    )?.next;
+  const hooks = plan.migrations.filter(({ when }) => when === 'before').map(({ ref }) => ref);
+  const createdRefs = [...items.filter(({ live }) => live === null).map(({ ref }) => ref), ...hooks];
+  const isCreatedByRelease = (kind: string, name: unknown): boolean =>
+    createdRefs.some((ref) => ref.kind === kind && ref.name === name);
+  const withoutPendingPodReferences = (request: WriteRequest): WriteRequest => {
+    const { spec, ...pod } = asRecord(request.body);
+    const kinds: Readonly<Record<string, string>> = {
+      serviceAccountName: 'ServiceAccount',
+      serviceAccount: 'ServiceAccount',
+      priorityClassName: 'PriorityClass',
+    };
+    const keptEntries = Object.entries(asRecord(spec)).filter(
+      ([key, name]) => !isCreatedByRelease(kinds[key] ?? '', name),
+    );
+    return { ...request, body: { ...pod, spec: Object.fromEntries(keptEntries) } as Json };
+  };
+  return {
+    ...cluster,
+    read: async (ref, signal) => {
+      if (ref.kind !== 'ConfigMap' && ref.kind !== 'Secret') return cluster.read(ref, signal);
+      const value = findPlannedObject(ref);
+      return value === undefined ? cluster.read(ref, signal) : { kind: 'ok', value };
+    },
+    // The other workloads that get the image (the `followers` input) are listed with their new images. Otherwise
+    // pre-flight would report that they stay on the old image.
+    list: async (ref, signal) => {
+      const listResult = await cluster.list(ref, signal);
+      if (listResult.kind !== 'ok') return listResult;
+      if (ref.kind === 'NetworkPolicy' && getApiGroup(ref) === 'networking.k8s.io')
+        return { ...listResult, value: withEarlyNetworkPolicies(listResult.value, ref.namespace, applicationPlan) };
+      if (plan.via !== 'followers') return listResult;
+      const toPlannedObject = (object: KubeObject): KubeObject =>
+        items.find(({ live }) => live?.metadata.uid === object.metadata.uid)?.next ?? object;
+      return { ...listResult, value: listResult.value.map(toPlannedObject) };
+    },
+    send: (request, options) =>
+      cluster.send(
+        options.dryRun && request.ref.kind === 'Pod' ? withoutPendingPodReferences(request) : request,
+        options,
+      ),
+  };
+};
+
+/**
+ * These pre-flight rules warn about changes that are missed if only the pod template is released. They do not apply
+ * when a whole application is released from its manifests or Helm chart.
+ */
+const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
+
+export const withoutTemplateOnlyFindings = (
+  findings: readonly Finding[],
+  { plan }: ApplicationPlan,
+): readonly Finding[] =>
+  findings.filter(
+    ({ rule }) => !TEMPLATE_ONLY_RULES.includes(rule) || (rule === 'helm-managed' && plan.via !== 'helm'),
+  );
+
+const buildMemberApplicationPlan = (
+  applicationPlan: ApplicationPlan,
+  member: ReadyPreflight,
+  members: readonly ReadyPreflight[],
+): PlannedApplication => {
+  const { plan, items, canaries } = applicationPlan;
+  const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
+  const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
+  const runsHelmLast = members.some(
+    ({ plan: { yieldsToHelm, target } }) =>
+      yieldsToHelm || canaries.some(({ stable }) => removesRouteBackend(applicationPlan, target, stable)),
+  );
+  const movesPort = canaries.some(
+    ({ stable }) => listPortChanges(items, stable).flatMap(listTargetPortMoves).length > 0,
+  );
+  const ownFields: Partial<PlannedApplication> = {
+    ...(canary?.restartsStable && { restartsStable: true }),
+    ...(portChanges.length > 0 && { portChanges }),
+    ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, ownsRoute: true, ...(movesPort && { movesPort }) } }),
+  };
+  if (member === members[0]) return { ...plan, ...ownFields };
+  return { ...plan, ...ownFields, changes: [], migrations: [], fieldOwners: {}, followsLead: true };
+};
+
+const pinTargetImages = (
+  { images, template }: Pick<Target, 'images' | 'template'>,
+  { pins }: PlannedApplication,
+): Pick<Target, 'images' | 'template'> => {
+  if (pins === undefined || template === null) return { images, template };
+  const deployment = withPinnedImages({ ...DEPLOYMENT, metadata: { name: '' }, spec: { template } }, pins);
+  return {
+    images: images.map((entry) => ({ ...entry, image: toPinnedImage(entry.image, pins) })),
+    template: toJson(getWorkloadPodTemplate(deployment)),
+  };
+};
+
+/** Adds the changed keys of the ConfigMaps and Secrets that this canary tests in a copy. */
+const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: ApplicationPlan): Plan => {
+  const { target, configChanges } = rolloutPlan;
+  if (configChanges === undefined) return rolloutPlan;
+  const references = listReferencedConfigMapsAndSecrets(asRecord(asRecord(target.template)['spec']));
+  const tested = plan.copies.filter((copy) => references.some((config) => isSameConfigMapOrSecret(config, copy)));
+  const keys = [...items, ...configHooks]
+    .filter(
+      ({ ref }) => ref.namespace === target.namespace && tested.some((copy) => isSameConfigMapOrSecret(copy, ref)),
+    )
+    .flatMap(({ live, next }) => listChangedConfigKeys(live, next));
+  return { ...rolloutPlan, configChanges: collectConfigChanges(keys, configChanges) };
+};
+
+/** Adds the release's other objects, warnings and permissions to the plan of each canary. */
+export const addReleasePlanToMembers = (
+  members: readonly ReadyPreflight[],
+  { spec }: PlanningContext,
+  applicationPlan: ApplicationPlan,
+): readonly ReadyPreflight[] =>
+  members.map((member) => {
+    const { yieldsToHelm: _yieldsToHelm, ...rolloutPlan } = withChangedConfigKeys(member.plan, applicationPlan);
+    const others = members.filter((other) => other !== member).map(({ plan, seen }) => ({ ...plan, cache: seen }));
+    const { manifest, ...target } = adaptCopiesToOtherCanaries(rolloutPlan.target, others);
+    // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a
+    // rollback by a pod template that has no manifest hash.
+    const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
+    const application = buildMemberApplicationPlan(applicationPlan, member, members);
+    return {
+      ...member,
+      findings: [...applicationPlan.warnings, ...withoutTemplateOnlyFindings(member.findings, applicationPlan)],
+      permissions: [...members.flatMap(({ permissions }) => permissions), ...applicationPlan.permissions],
+      plan: { ...rolloutPlan, target: { ...target, ...version, ...pinTargetImages(target, application), application } },
+    };
+  });

@@ -1,0 +1,192 @@
+// Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
+// earlier revision.
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createObjectRef, type KubeObject, SECRET } from '../../../base/kube/objects/objects.ts';
+import type { GeneratedDocument } from '../../../base/model/application.ts';
+import { mapInBatches } from '../../../base/util/batches.ts';
+import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import type { HelmClient } from '../helm/client.ts';
+import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
+import { type ApplyCandidate, buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
+import { parseRenderedDocument, withLiveSecretValues } from '../helm/generated.ts';
+import { type HelmRevision, isRevisionPending } from '../helm/history.ts';
+import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
+import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
+import type { HelmRelease } from '../helm/release.ts';
+import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../objects/apply.ts';
+import { simulateHelmUpgrade } from '../objects/merge.ts';
+import { hasKeepResourcePolicy, isHookRetainedOnRollback } from '../objects/retention.ts';
+import { listConfigHooks, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
+import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
+import { type HelmRollbackSource, loadHelmRollback } from './helm-rollback.ts';
+import { listChartHookJobs } from './jobs.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import type { Deletions } from './prune.ts';
+import { planRollbackDeletions } from './rollback.ts';
+
+export const buildPendingRevisionFinding = (
+  { command: { release, storage } }: HelmClient,
+  namespace: string,
+  { number, status }: HelmRevision,
+): Finding =>
+  createFinding(
+    'helm-release-pending',
+    'helm',
+    `Revision ${number} of the Helm release ${release} is in ${status}`,
+    `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
+  );
+
+type RenderedSource = Omit<HelmRollbackSource, 'rollback'> & Partial<HelmRollbackSource>;
+
+/** True if a release that was rolled back created the object, and the deployed revision does not contain it. */
+const isLeftOverFromRollback = (namespace: string, installed: readonly KubeObject[], live: KubeObject): boolean =>
+  getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== undefined &&
+  !installed.some((object) => isSameKubeObject(namespace, object, live));
+
+/**
+ * Renders the chart for planning. If a rolled-back release left a Secret behind, its generated values are reused,
+ * because that release may have initialised a database with the generated password.
+ */
+const renderChartForPlan = async (
+  { application, namespace, signal }: PlanningContext,
+  helm: HelmClient,
+  isInstall: boolean,
+  installed: readonly KubeObject[],
+): Promise<ResultOrFindings<RenderedSource>> => {
+  const source = await application.renderForPlan(helm, namespace, isInstall);
+  if (!source.ok || source.value.chart === undefined) return source;
+  const warnings: Finding[] = [];
+  const documents = await mapInBatches(source.value.chart.generated, async (document): Promise<GeneratedDocument> => {
+    const secret = document.keys.length === 0 ? null : await parseRenderedDocument(application.tools, document.text);
+    if (secret === null || !document.id.startsWith('object/')) return document;
+    const ref = createObjectRef(SECRET, secret.metadata.namespace || namespace, secret.metadata.name);
+    const live = await application.cluster.read(ref, signal);
+    if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
+    const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
+    warnings.push(createFinding('helm-generated-value', 'helm', message, 'Make the chart keep them with `lookup`'));
+    return withLiveSecretValues(document, secret, live.value);
+  });
+  const pinnedSource = await application.useGenerated(documents);
+  if (!pinnedSource.ok || pinnedSource.value.chart === undefined) return pinnedSource;
+  return ok({ ...pinnedSource.value, rendered: pinnedSource.value.chart.release, warnings });
+};
+
+/**
+ * Serialises a Helm release's manifests, hooks and values, to detect whether an upgrade changes anything. The values
+ * are included because Helm stores them, and a later `--reuse-values` may need one that no template reads yet.
+ */
+const serializeReleaseContent = (release: HelmRelease | undefined): string =>
+  toCanonicalJson([release?.manifest, release?.hooks.map(({ manifest }) => manifest), release?.config]);
+
+export const readDesiredHelmRelease = async (
+  planning: PlanningContext,
+  helm: HelmClient,
+): Promise<ResultOrFindings<DesiredRelease>> => {
+  const { application, spec, namespace } = planning;
+  const history = await helm.readHistory();
+  if (!history.ok) return problem([history.problem]);
+  const latestRevision = history.value.at(-1);
+  if (latestRevision !== undefined && isRevisionPending(latestRevision))
+    return problem([buildPendingRevisionFinding(helm, namespace, latestRevision)]);
+  const rollbackSource = spec.command === 'rollback' ? await loadHelmRollback(planning, helm, history.value) : ok(null);
+  if (!rollbackSource.ok) return rollbackSource;
+  const rollback = rollbackSource.value?.rollback;
+  const installedNumber = rollback?.current ?? history.value.findLast(({ status }) => status === 'deployed')?.number;
+  const currentRevision =
+    installedNumber === undefined ? ok(null) : await application.readRevision(helm, installedNumber);
+  if (!currentRevision.ok) return currentRevision;
+  const installed = currentRevision.value?.objects ?? [];
+  const source: ResultOrFindings<RenderedSource> =
+    rollbackSource.value === null
+      ? await renderChartForPlan(planning, helm, latestRevision === undefined, installed)
+      : ok(rollbackSource.value);
+  if (!source.ok) return source;
+
+  // If an upgrade with `--atomic` fails, Helm runs the deployed revision's rollback hooks, and first deletes their
+  // existing objects. Only `--no-hooks` prevents that, so the action runs the chart's hooks itself if a rollback hook
+  // may hold data.
+  const mayLoseHook =
+    helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS) &&
+    currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);
+  const desiredSource = mayLoseHook ? withHooksAsMigrations(source.value) : source.value;
+  const { rendered, chart } = desiredSource;
+  const hookJobs = listChartHookJobs(chart?.hooks ?? []);
+  const isUnchanged =
+    latestRevision?.number === installedNumber &&
+    rollback === undefined &&
+    rendered !== undefined &&
+    serializeReleaseContent(rendered) === serializeReleaseContent(currentRevision.value?.release);
+  return ok({
+    ...desiredSource,
+    via: 'helm',
+    configHooks: desiredSource.configHooks ?? listConfigHooks(chart?.hooks),
+    helm: {
+      release: helm.command.release,
+      revision: latestRevision?.number ?? 0,
+      timeoutMs: helm.command.timeoutMs,
+      ...(installedNumber !== undefined &&
+        installedNumber !== latestRevision?.number && { installed: installedNumber }),
+      ...(rollback !== undefined && { rollbackTo: rollback.target }),
+      ...(rollback?.undoes !== undefined && { undoes: rollback.undoes }),
+      ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
+      ...(hookJobs.length > 0 && { hookJobs }),
+      ...(rendered?.isServerSide && { isServerSide: true }),
+      ...(chart !== undefined && chart.generated.length > 0 && { hasGenerated: true }),
+    },
+    installed,
+    wasServerSide: currentRevision.value?.release.isServerSide === true,
+    isDue: !isUnchanged,
+    isLeftOver: (live) => isLeftOverFromRollback(namespace, installed, live),
+    merge: (desired, live) =>
+      simulateHelmUpgrade(
+        installed.find((object) => isSameKubeObject(namespace, object, desired)) ?? {},
+        desired,
+        live,
+      ),
+  });
+};
+
+/** Lists the objects of the deployed revision that Helm will delete. A rollback keeps data, and what is in use. */
+export const planHelmDeletions = async (
+  planning: PlanningContext,
+  { installed = [], newHooks = [], objects, migrations, helm }: DesiredRelease,
+  locate: ObjectLocator,
+): Promise<ResultOrFindings<Deletions>> => {
+  const { application, namespace, signal } = planning;
+  const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
+  const refs = [...newHooks, ...installed]
+    .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
+    .flatMap((object) => locate(object) ?? []);
+  if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects);
+  const deleted = await mapInBatches(refs, async (ref) => {
+    const live = await application.cluster.read(ref, signal);
+    return live.kind === 'missing' || (live.kind === 'ok' && hasKeepResourcePolicy(live.value)) ? [] : [ref];
+  });
+  return ok({ deleted: deleted.flat(), warnings: [] });
+};
+
+export const checkServerSideApplyConflicts = async (
+  { application, namespace }: PlanningContext,
+  { helm: helmPlan, wasServerSide }: DesiredRelease,
+  items: readonly PlannedObject[],
+): Promise<readonly Finding[]> => {
+  const helm = application.getHelmClient(namespace);
+  if (!helm?.ok || helmPlan?.isServerSide !== true) return [];
+  const candidates: ApplyCandidate[] = [];
+  for (const { ref, live, desired } of items)
+    if (live !== null) candidates.push({ ref, live, desired: withNameAndNamespace(desired, ref) });
+  const isMigrating = wasServerSide !== true || helmPlan.rollbackTo !== undefined;
+  const conflictingObjects = await findServerSideApplyConflicts(
+    application.cluster,
+    helm.value.command,
+    namespace,
+    candidates,
+  );
+  const findings: Finding[] = [];
+  for (const { ref, live, conflicts } of conflictingObjects) {
+    const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, isMigrating);
+    if (remainingConflicts.length > 0) findings.push(buildFieldConflictFinding(ref, remainingConflicts));
+  }
+  return findings;
+};

@@ -1,0 +1,208 @@
+// Compares all objects of a Helm chart or of the manifests with the cluster, and rejects the release if one of them
+// could not be applied.
+
+import { createFinding, type Finding, hasErrors } from '../../../base/findings/finding.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  type KubeObject,
+  type ObjectRef,
+  type Permission,
+  toCacheKey,
+} from '../../../base/kube/objects/objects.ts';
+import { mergePermissions } from '../../../base/kube/objects/rbac.ts';
+import type { PlannedMigration } from '../../../base/model/application.ts';
+import { listNamedDeployments } from '../../../base/model/group.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { checkRbacPermissions } from '../../../preflight/rbac.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
+import { listLastingHooks, type ResultOrFindings } from '../source.ts';
+import { findAutoscaledWorkloads, withAutoscaledSize } from './autoscaled.ts';
+import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
+import {
+  buildObjectErrorFinding,
+  buildObjectPermission,
+  buildUnknownKindFinding,
+  createObjectRefResolver,
+  dryRunPlannedObjects,
+  type ObjectLocator,
+  type PlannedObject,
+  type PlannedObjectsResult,
+  readLiveObjectsAndDiff,
+} from './compare.ts';
+import { planMigrations } from './jobs.ts';
+import { checkObjectNamespaces } from './namespaces.ts';
+import { listPermissionsForPlannedChanges } from './permissions.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { findPermissiveNewPolicies } from './prerequisites.ts';
+import { type Deletions, listConfigForRollback, planPruning } from './prune.ts';
+import { planRollbackDeletions } from './rollback.ts';
+
+const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContext): ObjectRef =>
+  createObjectRef(DEPLOYMENT, namespace, spec.deployment);
+
+/** A rollback of several Deployments may remove one that the last release added. */
+const listRequiredDeployments = ({ spec }: PlanningContext): readonly string[] =>
+  spec.command === 'rollback' && spec.group !== undefined ? [] : listNamedDeployments(spec);
+
+const checkReleaseContainsDeployment = (
+  { name, namespace }: Pick<ObjectRef, 'name' | 'namespace'>,
+  { via, undoes, rendered }: DesiredRelease,
+  refs: readonly ObjectRef[],
+): readonly Finding[] => {
+  const deployments = refs.filter(({ kind }) => kind === 'Deployment');
+  const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
+  if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace))
+    return [];
+  const deploymentNames = deployments.map((ref) =>
+    ref.namespace === namespace ? ref.name : `${ref.name} (namespace ${ref.namespace})`,
+  );
+  const message = `The release has no Deployment ${name} in the namespace ${namespace}. Its Deployments: ${deploymentNames.slice(0, 20).join(', ') || 'none'}`;
+  return [
+    createFinding(
+      'application-deployment-missing',
+      'deployment',
+      message,
+      'Set `deployment` to the one that gets the canary',
+    ),
+  ];
+};
+
+export interface ClusterComparison {
+  readonly items: readonly PlannedObject[];
+  readonly deletions: Deletions;
+  /** The autoscaled workloads, with the size that the files would have given them. */
+  readonly autoscaled: readonly PlannedObject[];
+  /** The ConfigMaps and Secrets that are Helm hooks. */
+  readonly configHooks: readonly PlannedObject[];
+  /** The hooks that are updated in place. */
+  readonly lastingHooks: readonly PlannedObject[];
+  readonly permissivePolicies: readonly PlannedObject[];
+  readonly migrations: readonly PlannedMigration[];
+  readonly permissions: readonly Permission[];
+}
+
+const planObjectDeletions = async (
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
+  locate: ObjectLocator,
+  releasedRefs: readonly ObjectRef[],
+  items: readonly PlannedObject[],
+): Promise<ResultOrFindings<Deletions>> => {
+  if (desiredRelease.created !== undefined)
+    return planRollbackDeletions(
+      planning,
+      desiredRelease.created,
+      items.map(({ next }) => next),
+    );
+  if (desiredRelease.via !== 'apply') return planHelmDeletions(planning, desiredRelease, locate);
+  return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items));
+};
+
+/**
+ * Resolves each object of the release to its API resource, reads the live objects, checks the RBAC permissions, and
+ * dry-runs the changes.
+ */
+export const compareReleaseObjectsWithCluster = async (
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
+): Promise<ResultOrFindings<ClusterComparison>> => {
+  const { application, namespace, signal, stable } = planning;
+  const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
+  const locate = await createObjectRefResolver(planning, [
+    ...releaseObjects,
+    ...(desiredRelease.installed ?? []),
+    ...(desiredRelease.configHooks ?? []),
+    ...(desiredRelease.newHooks ?? []),
+  ]);
+  if (!locate.ok) return locate;
+  const unknownKindFindings = releaseObjects
+    .filter((object) => locate.value(object) === null)
+    .map(buildUnknownKindFinding);
+  const refs = releaseObjects.flatMap((object) => locate.value(object) ?? []);
+  const findings = [
+    ...unknownKindFindings,
+    ...listRequiredDeployments(planning).flatMap((name) =>
+      checkReleaseContainsDeployment({ name, namespace }, desiredRelease, refs),
+    ),
+    ...checkObjectNamespaces(planning, desiredRelease, locate.value),
+  ];
+  if (findings.length > 0) return problem(findings);
+
+  const resolveObjectRef = (object: KubeObject): ObjectRef =>
+    locate.value(object) ?? buildStableDeploymentRefForPlanning(planning);
+  // If an object is listed twice, the last definition wins.
+  const objectsByKey = new Map(
+    desiredRelease.objects.map((object) => [
+      toCacheKey(resolveObjectRef(object)),
+      { ref: resolveObjectRef(object), object },
+    ]),
+  );
+  const readResult = await readLiveObjectsAndDiff(planning, desiredRelease, [...objectsByKey.values()]);
+  const { migrations, dryRuns } = planMigrations(planning, desiredRelease, resolveObjectRef);
+  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs, readResult.items);
+
+  const permissionsForUnreadable = readResult.problems
+    .filter(({ answer }) => answer.kind === 'forbidden')
+    .map(({ ref }) => buildObjectPermission(ref, ['get', 'create', 'patch']));
+  const neededPermissions = [
+    ...listPermissionsForPlannedChanges(planning, desiredRelease, {
+      items: readResult.items,
+      // A rollback that may not delete the new objects still restores the others, and then reports them.
+      deleted: deletions.ok && desiredRelease.undoes === undefined ? deletions.value.deleted : [],
+      migrations,
+      refs,
+    }),
+    ...permissionsForUnreadable,
+  ];
+  // Permissions for cluster-scoped kinds are not checked in advance, because a Role cannot grant them. If one is
+  // missing, the request that needs it reports the error.
+  const permissions = mergePermissions(neededPermissions.filter((permission) => permission.namespace !== ''));
+  const rbacFindings = await checkRbacPermissions(application.cluster, permissions, namespace, signal);
+  const readErrors = readResult.problems.filter(
+    ({ ref, answer }) => !hasErrors(rbacFindings) || ref.namespace === '' || answer.kind !== 'forbidden',
+  );
+  const errors = [
+    ...rbacFindings,
+    ...readErrors.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)),
+  ];
+  if (!deletions.ok) return problem([...errors, ...deletions.problem]);
+  if (hasErrors(errors)) return problem(errors);
+
+  const autoscaled = await findAutoscaledWorkloads(planning, desiredRelease, readResult.items, deletions.value.deleted);
+  if (!autoscaled.ok) return autoscaled;
+  const items = readResult.items.map((item) => (autoscaled.value.includes(item) ? withAutoscaledSize(item) : item));
+  const readHooks = (objects: readonly KubeObject[]): Promise<PlannedObjectsResult> =>
+    readLiveObjectsAndDiff(
+      planning,
+      { via: 'helm', merge: withStringDataEncoded },
+      objects.map((object) => ({ ref: resolveObjectRef(object), object })),
+    );
+  const hooks = await readHooks(desiredRelease.configHooks ?? []);
+  const lastingHooks = await readHooks(listLastingHooks(desiredRelease.migrations));
+  if (hooks.problems.length > 0)
+    return problem(hooks.problems.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)));
+
+  const mayBeMissing =
+    stable === null ||
+    readResult.items.some(
+      ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
+    );
+  const isLenient = desiredRelease.via === 'helm' && desiredRelease.rendered?.isServerSide !== true;
+  const dryRun = await dryRunPlannedObjects(planning, [...items, ...dryRuns], { isLenient, mayBeMissing });
+  if (dryRun.findings.length > 0) return problem(dryRun.findings);
+  const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
+  if (conflicts.length > 0) return problem(conflicts);
+  const permissivePolicies = await findPermissiveNewPolicies(planning, desiredRelease, dryRun.items);
+  if (!permissivePolicies.ok) return permissivePolicies;
+  return ok({
+    permissivePolicies: permissivePolicies.value,
+    items: dryRun.items.slice(0, readResult.items.length),
+    deletions: deletions.value,
+    autoscaled: autoscaled.value,
+    configHooks: hooks.items,
+    lastingHooks: lastingHooks.items,
+    migrations,
+    permissions,
+  });
+};

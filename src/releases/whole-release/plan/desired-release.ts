@@ -1,0 +1,56 @@
+// Determines the objects that a release should leave in the cluster. They come from a Helm chart, from manifests, from
+// the workloads in the `followers` input or, for a rollback, from the previous release.
+import { createFinding } from '../../../base/findings/finding.ts';
+import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import {
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  readLastAppliedConfig,
+  simulateKubectlApply,
+} from '../objects/apply.ts';
+import { readRecordToUndo } from '../objects/record.ts';
+import type { ResultOrFindings } from '../source.ts';
+import { readDesiredHelmRelease } from './chart.ts';
+import { buildImageUpdateForOtherWorkloads } from './followers.ts';
+import { wasReleasedOutsideHelm } from './helm-rollback.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { buildReleasedApartFinding, buildRollbackFromRecord } from './rollback.ts';
+
+const isFromUnpromotedRelease = (live: KubeObject): boolean =>
+  getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
+
+/**
+ * Loads the objects that the release should leave in the cluster. Returns null for an ordinary rollback that affects
+ * only stable.
+ */
+export const loadDesiredRelease = async (
+  planning: PlanningContext,
+): Promise<ResultOrFindings<DesiredRelease | null>> => {
+  const { application, spec, namespace, stable } = planning;
+  const helm = application.getHelmClient(namespace);
+  if (helm !== null && !helm.ok) return helm;
+  const isRollback = spec.command === 'rollback';
+  if (helm !== null && !(isRollback && (await wasReleasedOutsideHelm(planning, helm.value))))
+    return readDesiredHelmRelease(planning, helm.value);
+  if (isRollback) {
+    const record = readRecordToUndo(stable);
+    if (record === null || (record.via === 'helm' && helm !== null))
+      return spec.group === undefined ? ok(null) : problem([buildReleasedApartFinding([spec.deployment])]);
+    if (record.via !== 'helm') return buildRollbackFromRecord(planning, record);
+    const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
+    const advice = `Add \`helm: upgrade ${release}\` to this step`;
+    return problem([
+      createFinding(
+        'rollback-needs-helm',
+        'helm',
+        'Helm made the last release, and this step has no `helm` input',
+        advice,
+      ),
+    ]);
+  }
+  const source = await application.loadSource(namespace);
+  if (!source.ok) return source;
+  if (!spec.application?.apply.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
+  return ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease });
+};

@@ -1,0 +1,220 @@
+// Chooses the Helm revision that `command: rollback` restores, and determines its objects.
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
+import { parseLastReleaseAnnotation } from '../../../base/kube/objects/last-release.ts';
+import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { ReleaseRecord } from '../../../base/model/application.ts';
+import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import type { InstalledRevision } from '../application.ts';
+import type { HelmClient } from '../helm/client.ts';
+import { findEarlierLiveRevision, type HelmRevision, haveSameOrigin } from '../helm/history.ts';
+import { simulateHelmUpgrade } from '../objects/merge.ts';
+import { parseReleaseRecord, readReleaseRecord } from '../objects/record.ts';
+import { mayOwnVolumeClaims, withDataPreserved } from '../objects/retention.ts';
+import { listWorkloadImages } from '../objects/workloads.ts';
+import { listNewHooks, restoreRevisionHooks } from '../rollback/helm-hooks.ts';
+import { correctRevisionObjects } from '../rollback/helm-revision.ts';
+import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, type SourceMigration } from '../source.ts';
+import {
+  createObjectRefResolver,
+  dryRunPlannedObjects,
+  isSameKubeObject,
+  type PlannedObject,
+  readLiveObjectsAndDiff,
+} from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { buildDataPreservedFinding, buildRollbackIncompleteFinding, readRecordedEntries } from './rollback.ts';
+
+export interface HelmRollbackSource
+  extends ReleaseSource,
+    Pick<DesiredRelease, 'rendered' | 'warnings' | 'configHooks' | 'newHooks'> {
+  readonly rollback: {
+    /** The revision whose objects are in the cluster, at least in part. */
+    readonly current: number;
+    readonly target: number;
+    /** The digest of the release whose rollback record applies. */
+    readonly undoes?: string;
+  };
+}
+
+/** Dry-runs what Helm would do to replace `installed` with these objects. */
+const previewHelmWrites = async (
+  planning: PlanningContext,
+  installed: readonly KubeObject[],
+  objects: readonly KubeObject[],
+): Promise<ResultOrFindings<readonly PlannedObject[]>> => {
+  const locate = await createObjectRefResolver(planning, objects);
+  if (!locate.ok) return locate;
+  const merge = (desired: KubeObject, live: KubeObject): KubeObject =>
+    simulateHelmUpgrade(
+      installed.find((object) => isSameKubeObject(planning.namespace, object, desired)) ?? {},
+      desired,
+      live,
+    );
+  const located = objects.flatMap((object) => {
+    const ref = locate.value(object);
+    return ref === null ? [] : [{ ref, object }];
+  });
+  const { items } = await readLiveObjectsAndDiff(planning, { via: 'helm', merge }, located);
+  return ok((await dryRunPlannedObjects(planning, items, { isLenient: true, mayBeMissing: true })).items);
+};
+
+/** True if stable got its version after Helm's last revision, from an `image` release or from `kubectl set image`. */
+export const wasReleasedOutsideHelm = async (planning: PlanningContext, helm: HelmClient): Promise<boolean> => {
+  const { application, spec, namespace, stable } = planning;
+  const history = await helm.readHistory();
+  const latest = history.ok ? history.value.at(-1) : undefined;
+  if (stable === null || spec.group !== undefined || latest?.status !== 'deployed') return false;
+  const record = readReleaseRecord(stable);
+  if (record?.via === 'helm' && record.openRollback !== undefined && record.isComplete !== true) return false;
+  const followersAt = record?.via === 'followers' ? record.promotedAt : undefined;
+  if (Math.max(parseLastReleaseAnnotation(stable).templateOnlyAt ?? 0, followersAt ?? 0) > latest.updatedAt)
+    return true;
+
+  const revision = await application.readRevision(helm, latest.number);
+  const manifests = revision.ok
+    ? revision.value.objects.filter((object) => isSameKubeObject(namespace, object, stable))
+    : [];
+  // The dry run passes the admission webhooks, so an image that one of them has rewritten counts as Helm's.
+  const preview = await previewHelmWrites(planning, manifests, manifests);
+  const serializeImages = (workload: KubeObject | null): string =>
+    toCanonicalJson(listWorkloadImages(workload).map(({ image }) => withoutImageDigest(image)));
+  return preview.ok && preview.value.some(({ live, next }) => serializeImages(live) !== serializeImages(next));
+};
+
+/** True if a failed upgrade has changed an object, which a rollback must then take back first. */
+const wasPartlyApplied = async (
+  planning: PlanningContext,
+  failed: InstalledRevision,
+  live: InstalledRevision,
+): Promise<ResultOrFindings<boolean>> => {
+  const failedTexts = new Set(failed.objects.map(toCanonicalJson));
+  const changedObjects = live.objects.filter((object) => !failedTexts.has(toCanonicalJson(object)));
+  const preview = await previewHelmWrites(planning, failed.objects, changedObjects);
+  return preview.ok
+    ? ok(changedObjects.length === 0 || preview.value.some(({ request }) => request !== null))
+    : preview;
+};
+
+/** Counts from the last revision that was live. A rollback that failed never was, and is simply tried again. */
+const chooseRevisions = async (
+  planning: PlanningContext,
+  helm: HelmClient,
+  history: readonly HelmRevision[],
+): Promise<ResultOrFindings<{ readonly current: number; readonly target: number } | null>> => {
+  const { application, stable } = planning;
+  const live = history.findLast(({ wasLive }) => wasLive);
+  if (live === undefined) return ok(null);
+  const laterRevisions = history.filter(({ number }) => number > live.number);
+  const failedUpgrade = laterRevisions.findLast(({ isRollback }) => !isRollback);
+  if (failedUpgrade !== undefined && !laterRevisions[0]?.isRollback) {
+    const failedRevision = await application.readRevision(helm, failedUpgrade.number);
+    if (!failedRevision.ok) return failedRevision;
+    const liveRevision = await application.readRevision(helm, live.number);
+    if (!liveRevision.ok) return liveRevision;
+    const isApplied = await wasPartlyApplied(planning, failedRevision.value, liveRevision.value);
+    if (!isApplied.ok) return isApplied;
+    if (isApplied.value || failedUpgrade !== history.at(-1))
+      return ok({ current: failedUpgrade.number, target: live.number });
+  }
+  const openTarget = readReleaseRecord(stable)?.openRollback?.revision;
+  if (openTarget !== undefined && haveSameOrigin(history, openTarget, live.number))
+    return ok({ current: live.number, target: live.number });
+  const earlier = findEarlierLiveRevision(history, live);
+  return ok(earlier === undefined ? null : { current: live.number, target: earlier.number });
+};
+
+/** Returns stable's record if it describes the step from `target` to `current`. */
+const findRecordOfRevision = (
+  stable: KubeObject | null,
+  history: readonly HelmRevision[],
+  { current, target }: HelmRollbackSource['rollback'],
+): ReleaseRecord | null => {
+  const record = parseReleaseRecord(stable);
+  if (record?.revisions === undefined) return null;
+  const { own, earlier } = record.revisions;
+  // After an upgrade that failed, the record has only what the next one found left to change.
+  const isWhole = history.some(({ number, wasLive }) => number === earlier && wasLive);
+  return isWhole && haveSameOrigin(history, own, current) && haveSameOrigin(history, earlier, target) ? record : null;
+};
+
+const toHookMigration = (object: KubeObject): SourceMigration => ({
+  object,
+  origin: 'hook',
+  when: 'before',
+  replaces: true,
+  deleteOn: [],
+});
+
+export const loadHelmRollback = async (
+  planning: PlanningContext,
+  helm: HelmClient,
+  history: readonly HelmRevision[],
+): Promise<ResultOrFindings<HelmRollbackSource>> => {
+  const { application, namespace, rolloutId, stable } = planning;
+  const { release } = helm.command;
+  const revisions = await chooseRevisions(planning, helm, history);
+  if (!revisions.ok) return revisions;
+  if (revisions.value === null) {
+    const message = `The Helm release ${release} has no earlier successful revision`;
+    return problem([
+      createFinding('rollback-no-helm-revision', 'helm', message, 'Release the earlier version with `command: run`'),
+    ]);
+  }
+  const current = await application.readRevision(helm, revisions.value.current);
+  if (!current.ok) return current;
+  const target = await application.readRevision(helm, revisions.value.target);
+  if (!target.ok) return target;
+  const record = findRecordOfRevision(stable, history, revisions.value);
+  const entries = record === null ? ok(null) : await readRecordedEntries(planning, record);
+  if (!entries.ok) return entries;
+
+  const revision = revisions.value.target;
+  const objects = await correctRevisionObjects({
+    ...{ application, namespace, release, revision },
+    ...{ objects: target.value.objects, installed: current.value.objects, entries: entries.value ?? [] },
+  });
+  if (!objects.ok) return objects;
+  const hookRollback = {
+    application,
+    namespace,
+    target: target.value,
+    current: current.value,
+    entries: entries.value ?? [],
+  };
+  const restoredHooks = await restoreRevisionHooks(hookRollback);
+  if (!restoredHooks.ok) return restoredHooks;
+  const hooks = restoredHooks.value.map(({ object }) => object);
+  application.correctedRevisions.set(revision, [...hooks, ...objects.value]);
+
+  const configHooks = [...target.value.configHooks, ...current.value.configHooks];
+  const changedHooks = restoredHooks.value.filter(({ isChanged }) => isChanged).map(({ object }) => object);
+  const warnings: Finding[] = [];
+  if (record !== null && entries.value === null)
+    warnings.push(
+      buildRollbackIncompleteFinding(
+        'restore hand edits or `image` releases, because the rollback record was deleted or changed',
+        `It returns to Helm revision ${revision}. Repeat any change that was made on top of that revision`,
+      ),
+    );
+  const dataRefs = objects.value.flatMap((object, index) => {
+    const original = target.value.objects[index] ?? object;
+    const isPreserved =
+      mayOwnVolumeClaims(object) && toCanonicalJson(withDataPreserved(original, object)) !== toCanonicalJson(original);
+    return isPreserved ? [{ kind: object.kind, name: object.metadata.name }] : [];
+  });
+  for (const { kind, metadata } of changedHooks.filter(mayOwnVolumeClaims))
+    dataRefs.push({ kind, name: metadata.name });
+  if (dataRefs.length > 0) warnings.push(buildDataPreservedFinding(dataRefs));
+  return ok({
+    objects: objects.value,
+    migrations: changedHooks.filter((hook) => !mayOwnVolumeClaims(hook)).map(toHookMigration),
+    newHooks: listNewHooks(hookRollback),
+    digest: computeReleaseDigest(rolloutId),
+    rendered: target.value.release,
+    configHooks: hooks.filter((hook) => configHooks.some((other) => isSameKubeObject(namespace, hook, other))),
+    rollback: { ...revisions.value, ...(record !== null && entries.value !== null && { undoes: record.digest }) },
+    warnings,
+  });
+};

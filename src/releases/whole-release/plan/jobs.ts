@@ -1,0 +1,137 @@
+// Plans which migrations and hooks a release runs, and in which order.
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
+import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { toCacheKey } from '../../../base/kube/objects/objects.ts';
+import type { ConfigCopy } from '../../../base/model/application.ts';
+import {
+  listJobsAfterPromotion,
+  type PlannedApplication,
+  type PlannedMigration,
+} from '../../../base/model/application.ts';
+import { asCount, asRecord } from '../../../base/util/shape.ts';
+import { readSyncWave } from '../annotated-jobs.ts';
+import { buildCreateObjectRequest } from '../objects/apply.ts';
+import { isFirstReleaseDue } from '../objects/record.ts';
+import { serializeConfigData } from '../objects/secret-data.ts';
+import { isJobKind, workloadReadsConfig } from '../objects/workloads.ts';
+import type { SourceMigration } from '../source.ts';
+import { type PlannedObject, withNameAndNamespace } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+
+const getNameOrPrefix = ({ metadata }: KubeObject): string =>
+  metadata.name || String(asRecord(metadata)['generateName']);
+
+const toPlannedMigration = (
+  { application, namespace, rolloutId }: PlanningContext,
+  { digest, migrations }: DesiredRelease,
+  ref: ObjectRef,
+  source: SourceMigration,
+): PlannedMigration => {
+  const { object, origin, when, replaces, deleteOn, annotation } = source;
+  const helm = application.getHelmClient(namespace);
+  const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
+  return {
+    ...{ ref, index: migrations.indexOf(source), when, deleteOn, replaces },
+    // A hook runs for each event of each attempt. A Job from `migrations` is not repeated once it has completed.
+    mark: origin === 'hook' || annotation !== undefined ? `${rolloutId}-${when}` : digest,
+    ...(ttl !== null && { ttl }),
+    ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
+  };
+};
+
+const compareByPhaseWaveAndName = (a: SourceMigration, b: SourceMigration): number => {
+  const [nameA, nameB] = [getNameOrPrefix(a.object), getNameOrPrefix(b.object)];
+  return (
+    (a.annotation?.phase ?? 0) - (b.annotation?.phase ?? 0) ||
+    readSyncWave(a.object) - readSyncWave(b.object) ||
+    Number(nameA > nameB) - Number(nameA < nameB)
+  );
+};
+
+/** Lists the migrations that this release runs, in order, and the dry runs that validate their Jobs. */
+export const planMigrations = (
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
+  resolveRef: (object: KubeObject) => ObjectRef,
+): { readonly migrations: readonly PlannedMigration[]; readonly dryRuns: readonly PlannedObject[] } => {
+  const isFirst = isFirstReleaseDue(planning.stable);
+  const annotatedJobs = desiredRelease.migrations
+    .filter(({ annotation }) => annotation?.releases === 'all' || (isFirst && annotation?.releases === 'first'))
+    .toSorted(compareByPhaseWaveAndName);
+  const sources = [...annotatedJobs, ...desiredRelease.migrations.filter(({ annotation }) => annotation === undefined)];
+  const buildDryRun = (job: KubeObject): PlannedObject => {
+    const ref = resolveRef(job);
+    const request = buildCreateObjectRequest(ref, withNameAndNamespace(job, ref));
+    return { ref, live: null, desired: job, next: job, request };
+  };
+  return {
+    migrations: sources.map((source) =>
+      toPlannedMigration(planning, desiredRelease, resolveRef(source.object), source),
+    ),
+    dryRuns: sources
+      .map(({ object }) => object)
+      .filter(isJobKind)
+      .map(buildDryRun),
+  };
+};
+
+/** Lists a chart's hook Jobs, so that the plan can also name those that Helm runs itself. */
+export const listChartHookJobs = (
+  hooks: readonly SourceMigration[],
+): readonly { readonly name: string; readonly when: PlannedMigration['when'] }[] =>
+  hooks.filter(({ object }) => isJobKind(object)).map(({ object, when }) => ({ name: getNameOrPrefix(object), when }));
+
+/** Names the Jobs that the canary cannot rely on, and those that do not run at all. */
+export const checkJobSchedule = ({ migrations }: DesiredRelease, plan: PlannedApplication): readonly Finding[] => {
+  const findings: Finding[] = [];
+  const lateJobs = listJobsAfterPromotion(plan);
+  if (lateJobs.length > 0 && !plan.isFirst && plan.changes.some(({ when }) => when === 'canary')) {
+    const message = `These Jobs run only after the canary: ${lateJobs.slice(0, 20).join(', ')}. If one migrates a database, the canary meets the old schema`;
+    const advice =
+      plan.via === 'helm'
+        ? 'To run a Job before the canary, make it a `pre-upgrade` hook'
+        : 'To run a Job before the canary, name it in `migrations`';
+    findings.push(createFinding('job-after-canary', plan.via, message, advice));
+  }
+  for (const { object, annotation } of migrations) {
+    if (annotation?.releases !== 'none') continue;
+    const name = `Job ${getNameOrPrefix(object)}`;
+    const message = `${name} is not run, because its hook annotation names no install, upgrade or sync`;
+    findings.push(
+      createFinding('job-hook-not-run', name, message, 'To run it after each release, make it a `PostSync` hook'),
+    );
+  }
+  return findings;
+};
+
+/**
+ * Moves the hooks that the canary tests in a copy behind the promotion. The other hooks read the copies, so they get
+ * the same content as from Helm.
+ */
+export const withTestedHooksDeferred = (
+  migrations: readonly PlannedMigration[],
+  copies: readonly ConfigCopy[],
+): readonly PlannedMigration[] =>
+  migrations.flatMap((migration) => {
+    if (!copies.some((copy) => copy.isHook && isSameConfigMapOrSecret(copy, migration.ref))) return [migration];
+    return migration.when === 'before' ? [{ ...migration, when: 'after' }] : [];
+  });
+
+export const checkHooksReplacingStableConfig = (
+  stables: readonly (KubeObject | null)[],
+  configHooks: readonly PlannedObject[],
+  { migrations }: PlannedApplication,
+): readonly Finding[] =>
+  configHooks
+    .filter(({ live, next }) => serializeConfigData(live) !== serializeConfigData(next))
+    .filter(({ ref }) => stables.some((stable) => workloadReadsConfig(stable, ref)))
+    .filter(({ ref }) => migrations.some((hook) => hook.when === 'before' && toCacheKey(hook.ref) === toCacheKey(ref)))
+    .map(({ ref }) =>
+      createFinding(
+        'helm-hook-changes-config',
+        'helm',
+        `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It changes before the canary starts, so a new pod of stable gets its new content`,
+        'Give the hook an object of its own',
+      ),
+    );

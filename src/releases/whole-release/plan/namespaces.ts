@@ -1,0 +1,35 @@
+// Keeps a release inside the namespace that the workflow specifies.
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { formatObjectName, type ObjectLocator } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+
+/**
+ * Like `kubectl apply --namespace`, this rejects a manifest object that names another namespace. Objects in a chart are
+ * exempt, because Helm honours their namespaces.
+ */
+export const checkObjectNamespaces = (
+  { application, namespace }: PlanningContext,
+  desiredRelease: DesiredRelease,
+  locate: ObjectLocator,
+): readonly Finding[] => {
+  const isNamespaceGiven = application.spec?.isNamespaceGiven === true || desiredRelease.via === 'helm';
+  if (!isNamespaceGiven || desiredRelease.undoes !== undefined) return [];
+  const isFromChart = desiredRelease.via === 'helm';
+  const migrations = desiredRelease.migrations
+    .filter(({ origin }) => !isFromChart || origin === 'file')
+    .map(({ object }) => object);
+  const checkedObjects = isFromChart ? migrations : [...desiredRelease.objects, ...migrations];
+  return checkedObjects
+    .flatMap((object) => locate(object) ?? [])
+    .filter((ref) => ref.namespace !== '' && ref.namespace !== namespace)
+    .map((ref) =>
+      createFinding(
+        'application-other-namespace',
+        formatObjectName(ref),
+        `${formatObjectName(ref)} names another namespace than ${namespace}, which this release is for`,
+        isFromChart
+          ? 'Remove `metadata.namespace` from the Job'
+          : 'Remove `metadata.namespace` from the object. To release several namespaces, remove the input `namespace`, and name one in every object',
+      ),
+    );
+};

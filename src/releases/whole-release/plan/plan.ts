@@ -1,0 +1,243 @@
+// Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
+// cluster.
+
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { recordFieldOwners } from '../../../base/kube/objects/field-owners.ts';
+import type { ResourceKind } from '../../../base/kube/objects/objects.ts';
+import {
+  type ApplicationChange,
+  MAX_APPLICATION_CHANGES,
+  type PlannedApplication,
+} from '../../../base/model/application.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
+import { isFirstReleaseDue, listRollbackRecordNames, readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
+import { isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
+import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
+import type { ApplicationPlan, NamedDeployment } from './application-plan.ts';
+import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
+import { checkAutoscaledReplicas } from './autoscaled.ts';
+import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
+import { loadDesiredRelease } from './desired-release.ts';
+import { checkHooksReplacingStableConfig, checkJobSchedule, withTestedHooksDeferred } from './jobs.ts';
+import { planMovingTags } from './moving-tags.ts';
+import { findNamedDeployments, isRolledBackWithStable, planCanary } from './named-deployments.ts';
+import type { ReleaseOrder } from './order.ts';
+import { orderReleaseObjectChanges } from './order.ts';
+import type { OtherDeployments } from './other-deployments.ts';
+import { findAffectedOtherDeployments } from './other-deployments.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
+import { buildRollbackIncompleteFinding } from './rollback.ts';
+
+interface PlannedChanges extends ReleaseOrder, Pick<ApplicationPlan, 'named' | 'canaries'> {}
+
+const isFirstRelease = ({ stable }: PlanningContext, { via }: DesiredRelease): boolean =>
+  via !== 'followers' && isFirstReleaseDue(stable);
+
+/** True if the last release ended before its workloads were ready. This one then waits for them, even if none changes. */
+const isRetryOfIncompleteRelease = ({ stable, spec }: PlanningContext): boolean => {
+  const record = readReleaseRecord(stable);
+  if (spec.command === 'rollback') return record?.openRollback !== undefined;
+  return record !== null && record.isComplete !== true;
+};
+
+const planChanges = (
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
+  { items, deletions, configHooks, permissivePolicies }: ClusterComparison,
+  routeKinds: readonly ResourceKind[],
+): PlannedChanges => {
+  const { via } = desiredRelease;
+  const isFirst = isFirstRelease(planning, desiredRelease);
+  const named = findNamedDeployments(planning, items);
+  // A service that joins an existing application is ordered like any other new workload. It is still new if an attempt
+  // that was rolled back has created it.
+  const { isLeftOver = () => false } = desiredRelease;
+  const isReleased = ({ ref, live }: NamedDeployment): boolean =>
+    live !== null && (ref.name === planning.stable?.metadata.name || !isLeftOver(live));
+  const apps = planning.stable === null ? named : named.filter(isReleased);
+  const otherItems = items.filter((item) => !apps.some((app) => app.item === item));
+  const order = orderReleaseObjectChanges({
+    ...planning,
+    items: otherItems,
+    configHooks: isFirst ? [] : configHooks,
+    permissivePolicies,
+    apps: [
+      ...apps.flatMap(({ item, live }) => item?.next ?? live ?? []),
+      ...otherItems.filter(({ live }) => isRolledBackWithStable(planning, live)).map(({ next }) => next),
+    ],
+    stables: apps.flatMap(({ live }) => live ?? []),
+    namedItems: named.flatMap(({ item }) => item ?? []),
+    isLeftOver,
+    migrations: desiredRelease.migrations
+      .filter(({ when }) => via !== 'helm' && when === 'before')
+      .map(({ object }) => object),
+    routeKinds,
+  });
+  const canaries = isFirst
+    ? []
+    : apps.flatMap((app) => planCanary(planning, desiredRelease, app, order.changedConfig) ?? []);
+
+  const changes: ApplicationChange[] = [];
+  for (const { ref, live, item } of apps) {
+    const action = live === null ? 'create' : 'update';
+    if (canaries.some((canary) => canary.ref === ref)) changes.push({ ref, action, when: 'canary' });
+    else if (item?.request != null || isFirst) changes.push({ ref, action, when: 'after' });
+  }
+  const retriedChanges = otherItems
+    .filter((item) => isRetryOfIncompleteRelease(planning) && item.request === null && isRollingWorkloadKind(item.ref))
+    .filter((item) => !order.changes.some((change) => change.ref === item.ref && change.when === 'before'))
+    .map(({ ref }): ApplicationChange => ({ ref, action: 'update', when: 'after' }));
+  for (const change of [...order.changes, ...retriedChanges]) {
+    const next = otherItems.find((item) => item.ref === change.ref)?.next ?? null;
+    changes.push(via === 'followers' ? { ...change, images: listWorkloadImages(next) } : change);
+  }
+  for (const ref of deletions.deleted) changes.push({ ref, action: 'delete', when: 'last' });
+  return { ...order, changes, named, canaries };
+};
+
+const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext): readonly Finding[] => {
+  const migrations = readRecordToUndo(stable)?.migrations ?? [];
+  if (spec.command !== 'rollback' || migrations.length === 0) return [];
+  const advice = 'Check that the earlier version works with the new schema';
+  return [buildRollbackIncompleteFinding(`undo the migration ${migrations.join(', ')}`, advice)];
+};
+
+const NO_OTHER_DEPLOYMENTS: OtherDeployments = { untested: [], staleReaders: [], warnings: [] };
+
+const buildReleasePlanFromClusterDiff = (
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
+  comparison: ClusterComparison,
+  routeKinds: readonly ResourceKind[],
+): ApplicationPlan => {
+  const { stable, spec } = planning;
+  const { via, digest, undoes, unrestored, helm } = desiredRelease;
+  const { items, deletions, permissions, autoscaled, configHooks } = comparison;
+  const plannedChanges = planChanges(planning, desiredRelease, comparison, routeKinds);
+  const { changes, copies, named, canaries } = plannedChanges;
+  const isFirst = isFirstRelease(planning, desiredRelease);
+  const others =
+    via === 'followers' || isFirst
+      ? NO_OTHER_DEPLOYMENTS
+      : findAffectedOtherDeployments(planning, { ...plannedChanges, items });
+
+  const migrations = withTestedHooksDeferred(comparison.migrations, copies);
+  const extensions = listExtensions(items, changes);
+  const { keptConfig = [], kept = [] } = deletions;
+  const earlierRecords = [...new Set(named.flatMap(({ live }) => listRollbackRecordNames(live)))];
+  const record = readReleaseRecord(stable);
+  const changesNoObject =
+    items.every(({ request }) => request === null) && deletions.deleted.length + canaries.length === 0;
+  const runsOnlyJobs = via === 'apply' && undoes === undefined && !isFirst && changesNoObject;
+  const isKubectlServerSide =
+    via === 'apply' && stable !== null && listApplyManagers(stable).includes(KUBECTL_APPLY_MANAGER);
+  const plan: PlannedApplication = {
+    ...{ via, digest, changes, migrations, copies },
+    ...(undoes !== undefined && { undoes }),
+    ...(helm !== undefined && { helm: { ...helm, ...(kept.length > 0 && { kept }) } }),
+    ...(isFirst && { isFirst }),
+    ...(runsOnlyJobs && { runsOnlyJobs }),
+    fieldOwners: recordFieldOwners([
+      ...configHooks,
+      ...comparison.lastingHooks,
+      ...items.filter(({ request }) => request !== null),
+    ]),
+    ...(isKubectlServerSide && { isKubectlServerSide }),
+    ...(keptConfig.length > 0 && { keptConfig }),
+    ...(extensions.length > 0 && { extensions }),
+    ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
+    ...(spec.group !== undefined && { group: spec.group }),
+    ...(earlierRecords.length > 0 && { earlierRecords }),
+    ...(unrestored !== undefined && { unrestored }),
+    ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
+    ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
+  };
+  const hasNewJobs =
+    !hasSameReleaseDigest(desiredRelease, record?.jobsDigest ?? record?.digest) &&
+    migrations.some(({ isHook }) => isHook !== true);
+  const hasChangedObjects = changes.some(({ when }) => via !== 'followers' || when !== 'canary');
+  const hasChanges =
+    desiredRelease.isDue === true || isRetryOfIncompleteRelease(planning) || hasNewJobs || hasChangedObjects;
+  const warnings = [
+    ...(desiredRelease.warnings ?? []),
+    ...deletions.warnings,
+    ...checkHooksReplacingStableConfig(
+      named.map(({ live }) => live),
+      configHooks,
+      plan,
+    ),
+    ...autoscaled.flatMap((workload) => checkAutoscaledReplicas(desiredRelease, workload)),
+    ...(via === 'apply' && undoes === undefined ? checkFieldsOfOtherApplyManagers(items) : []),
+    ...checkRollbackKeepsMigrations(planning),
+    ...others.warnings,
+    ...checkJobSchedule(desiredRelease, plan),
+  ];
+  return { plan, items, configHooks, named, canaries, hasChanges, warnings, permissions };
+};
+
+/**
+ * Plans the changes to all objects of a Helm chart, of the manifests, or of the `followers` input. Returns null for an
+ * ordinary rollback that affects only stable.
+ */
+export const planMultiObjectRelease = async (
+  planning: PlanningContext,
+  routeKinds: readonly ResourceKind[],
+): Promise<ResultOrFindings<ApplicationPlan | null>> => {
+  const desiredResult = await loadDesiredRelease(planning);
+  if (!desiredResult.ok) return desiredResult;
+  if (desiredResult.value === null) return ok(null);
+  const comparison = await compareReleaseObjectsWithCluster(planning, desiredResult.value);
+  if (!comparison.ok) return comparison;
+  const applicationPlan = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds);
+  const { changes, migrations, copies } = applicationPlan.plan;
+  if (changes.length <= MAX_APPLICATION_CHANGES && Math.max(migrations.length, copies.length) <= 200) {
+    const movingTags = await planMovingTags(planning, applicationPlan);
+    const warnings = [...applicationPlan.warnings, ...movingTags.findings, ...checkLatePrerequisites(applicationPlan)];
+    return ok({ ...applicationPlan, plan: { ...applicationPlan.plan, ...movingTags.fields }, warnings });
+  }
+  const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
+  return problem([
+    createFinding('application-too-large', desiredResult.value.via, message, 'Release a part of it in a separate step'),
+  ]);
+};
+
+/**
+ * Adapts the plan of a release that has nothing for a canary to test. Helm runs the chart's hooks itself in that case,
+ * unless a hook may hold data.
+ */
+export const toPlanWithoutCanary = (plan: PlannedApplication, deployments: readonly string[]): PlannedApplication => {
+  const runsHooks = plan.helm?.guardsHooks === true || plan.helm?.rollbackTo !== undefined;
+  const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
+  const isStableDeploymentChange = ({ ref }: ApplicationChange): boolean =>
+    ref.kind === 'Deployment' && deployments.includes(ref.name);
+  const adoptsObjects = plan.changes.some(({ action, when }) => action === 'update' && when === 'before');
+  const writesBeforeUpgrade = plan.via !== 'helm' || migrations.length > 0 || adoptsObjects;
+  const changes = plan.changes
+    .filter((change) => plan.via !== 'followers' || !isStableDeploymentChange(change))
+    .map(
+      (change): ApplicationChange =>
+        change.when === 'canary' || (change.when === 'before' && !writesBeforeUpgrade)
+          ? { ...change, when: 'after' }
+          : change,
+    );
+  // Stable is updated last, so that its new pods do not start with the old config.
+  const orderedChanges = [
+    ...changes.filter((change) => !isStableDeploymentChange(change)),
+    ...changes.filter(isStableDeploymentChange),
+  ];
+  const directPlan = {
+    ...plan,
+    migrations,
+    changes: orderedChanges,
+    copies: migrations.length === 0 ? [] : plan.copies,
+    extensions:
+      plan.extensions?.filter(({ kind }) => migrations.length > 0 || kind === 'CustomResourceDefinition') ?? [],
+  };
+  if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
+  // If the action writes no object before `helm upgrade`, Helm may generate the chart's random values itself. The
+  // values that were generated during planning need not be reused.
+  const { hasGenerated: _hasGenerated, ...helm } = plan.helm;
+  return { ...directPlan, helm };
+};

@@ -1,0 +1,59 @@
+// The context for planning a release of several objects, such as a Helm chart or a folder of manifests.
+import type { Finding } from '../../../base/findings/finding.ts';
+import type { KubeObject, ObjectRef, ResourceKind } from '../../../base/kube/objects/objects.ts';
+import { createListRef } from '../../../base/kube/objects/objects.ts';
+import type { PlannedApplication } from '../../../base/model/application.ts';
+import type { Spec } from '../../../base/model/spec.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
+import type { Application } from '../application.ts';
+import type { HelmRelease } from '../helm/release.ts';
+import type { ReleaseSource, ResultOrFindings } from '../source.ts';
+
+export interface PlanningContext {
+  readonly application: Application;
+  readonly spec: Spec;
+  readonly namespace: string;
+  readonly rolloutId: string;
+  /** The first Deployment in `deployment` that has been released, or else that exists. Null if none exists yet. */
+  readonly stable: KubeObject | null;
+  /** The live Deployments of the namespace. */
+  readonly deployments: readonly KubeObject[];
+  /** The live Services of the namespace. */
+  readonly services: readonly KubeObject[];
+  readonly signal: AbortSignal;
+}
+
+export interface DesiredRelease
+  extends ReleaseSource,
+    Pick<PlannedApplication, 'via' | 'undoes' | 'unrestored' | 'helm' | 'isFirst'> {
+  /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
+  readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
+  /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
+  readonly installed?: readonly KubeObject[];
+  /** In a rollback without Helm, the objects that the undone release created. */
+  readonly created?: readonly ObjectRef[];
+  /** The rendered chart, or the revision that a rollback restores. */
+  readonly rendered?: HelmRelease;
+  /** The ConfigMaps and Secrets that are Helm hooks, and that the app may read. */
+  readonly configHooks?: readonly KubeObject[];
+  /** In a Helm rollback, the hooks that only the undone revision has. Helm would leave them. */
+  readonly newHooks?: readonly KubeObject[];
+  readonly wasServerSide?: boolean;
+  /** Returns true if a release that was rolled back created this object. */
+  readonly isLeftOver?: (live: KubeObject) => boolean;
+  /** True if the release must run even if no object changes. */
+  readonly isDue?: boolean;
+  readonly warnings?: readonly Finding[];
+}
+
+/** Lists the objects of a kind. Without permission the list is empty, and the pre-flight checks report that. */
+export const listLiveObjects = async (
+  { application: { cluster }, namespace, signal }: Pick<PlanningContext, 'application' | 'namespace' | 'signal'>,
+  kind: ResourceKind,
+): Promise<ResultOrFindings<readonly KubeObject[]>> => {
+  const result = await cluster.list(createListRef(kind, namespace), signal);
+  if (result.kind === 'ok') return ok(result.value);
+  if (result.kind === 'missing' || result.kind === 'forbidden') return ok([]);
+  return problem([toApiErrorFinding(result, `${kind.plural} in ${namespace}`, cluster.server)]);
+};

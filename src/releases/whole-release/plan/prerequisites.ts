@@ -1,0 +1,164 @@
+// Finds the changes to permissions and policies that a canary may need, and reports those that cannot be made early.
+
+import type { Finding } from '../../../base/findings/finding.ts';
+import { createFinding } from '../../../base/findings/finding.ts';
+import { downgradeToWarning } from '../../../base/findings/position.ts';
+import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
+import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { getApiGroup, POD } from '../../../base/kube/objects/objects.ts';
+import { listRequiredConfigReferences } from '../../../base/kube/objects/references.ts';
+import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import type { ApplicationChange } from '../../../base/model/application.ts';
+import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
+import { ok } from '../../../base/util/units.ts';
+import {
+  getNetworkPolicyDirections,
+  networkPolicySelectsPods,
+} from '../../../core/workloads/deployment/canary/network-policies.ts';
+import {
+  findGeneratedSecretName,
+  hasSamePodSelector,
+  hasUnlistedSecretKeys,
+  listGeneratedSecretKeys,
+  withAdditions,
+} from '../objects/additions.ts';
+import { getWorkloadPodTemplate, isRollingWorkloadKind, workloadReadsConfig } from '../objects/workloads.ts';
+import type { ResultOrFindings } from '../source.ts';
+import type { ApplicationPlan } from './application-plan.ts';
+import type { PlannedObject } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { listLiveObjects } from './planning.ts';
+
+const isNetworkPolicy = ({ ref }: PlannedObject): boolean =>
+  ref.kind === 'NetworkPolicy' && getApiGroup(ref) === 'networking.k8s.io';
+
+/**
+ * Lists the new NetworkPolicies that can only allow more. The first policy that selects a pod in one direction blocks
+ * everything else: https://kubernetes.io/docs/concepts/services-networking/network-policies/
+ */
+export const findPermissiveNewPolicies = async (
+  planning: PlanningContext,
+  { isLeftOver }: Pick<DesiredRelease, 'isLeftOver'>,
+  items: readonly PlannedObject[],
+): Promise<ResultOrFindings<readonly PlannedObject[]>> => {
+  const isNew = ({ live }: PlannedObject): boolean => live === null || isLeftOver?.(live) === true;
+  const candidates = items.filter(
+    (item) => isNetworkPolicy(item) && isNew(item) && item.ref.namespace === planning.namespace,
+  );
+  if (candidates.length === 0) return ok([]);
+  const [pods, policies] = await Promise.all([
+    listLiveObjects(planning, POD),
+    listLiveObjects(planning, COPIED_RESOURCE_KINDS.NetworkPolicy),
+  ]);
+  if (!pods.ok) return pods;
+  if (!policies.ok) return policies;
+  // The templates stand for pods that are not running at the moment, such as those of a CronJob.
+  const templates = [...planning.deployments, ...items.map(({ live }) => live)].map(getWorkloadPodTemplate);
+  const podLabels = [...pods.value, ...templates.filter((template) => 'spec' in template)].map(({ metadata }) =>
+    asStringMap(asRecord(metadata)['labels']),
+  );
+  const isolatesPod = (policy: KubeObject, labels: Readonly<Record<string, string>>): boolean => {
+    const isolated = policies.value
+      .filter((live) => networkPolicySelectsPods(live, labels))
+      .flatMap(getNetworkPolicyDirections);
+    return (
+      networkPolicySelectsPods(policy, labels) &&
+      getNetworkPolicyDirections(policy).some((direction) => !isolated.includes(direction))
+    );
+  };
+  return ok(candidates.filter(({ next }) => !podLabels.some((labels) => isolatesPod(next, labels))));
+};
+
+const isAppliedEarly = ({ ref }: PlannedObject, changes: readonly ApplicationChange[]): boolean =>
+  changes.some((change) => change.ref === ref && change.when === 'before');
+
+export const listExtensions = (
+  items: readonly PlannedObject[],
+  changes: readonly ApplicationChange[],
+): readonly ObjectRef[] =>
+  items
+    .filter((item) => item.request !== null && !isAppliedEarly(item, changes))
+    .filter(({ live, next }) => live !== null && toCanonicalJson(withAdditions(live, next)) !== toCanonicalJson(live))
+    .map(({ ref }) => ref);
+
+/** Returns the NetworkPolicies as they will be while the canary runs. The canary's copies are made from those. */
+export const withEarlyNetworkPolicies = (
+  livePolicies: readonly KubeObject[],
+  namespace: string,
+  { items, plan }: ApplicationPlan,
+): readonly KubeObject[] => {
+  const policies = new Map(livePolicies.map((policy) => [policy.metadata.name, policy]));
+  for (const item of items.filter((candidate) => isNetworkPolicy(candidate) && candidate.ref.namespace === namespace)) {
+    if (isAppliedEarly(item, plan.changes)) policies.set(item.ref.name, item.next);
+    else if (item.live !== null) policies.set(item.ref.name, withAdditions(item.live, item.next));
+  }
+  return [...policies.values()];
+};
+
+const checkLatePolicy = (item: PlannedObject, changes: readonly ApplicationChange[]): readonly Finding[] => {
+  const { ref, live, next } = item;
+  if (!isNetworkPolicy(item) || isAppliedEarly(item, changes) || (live !== null && hasSamePodSelector(live, next)))
+    return [];
+  const where = `NetworkPolicy ${ref.name}`;
+  const message = `${where} could block running pods, so it is applied only at promotion. The canary runs without it`;
+  return [
+    createFinding('policy-after-canary', where, message, 'If the new version needs it, release the policy first'),
+  ];
+};
+
+/** Lists the keys of a ConfigMap or Secret without which a workload's pods do not start. */
+const listRequiredConfigKeys = (workload: KubeObject, config: Pick<ObjectRef, 'kind' | 'name'>): readonly string[] =>
+  listRequiredConfigReferences(getWorkloadPodTemplate(workload)).find((reference) =>
+    isSameConfigMapOrSecret(reference, config),
+  )?.keys ?? [];
+
+const buildLatePrerequisiteFinding = ({ kind, metadata }: KubeObject, need: string, source: ObjectRef): Finding =>
+  createFinding(
+    'prerequisite-after-canary',
+    `${source.kind} ${source.name}`,
+    `${kind} ${metadata.name} needs ${need} to start, but ${source.kind} ${source.name} cannot change before the promotion`,
+    `Use two releases. First add ${need}, and keep what stable uses. Then release ${metadata.name}`,
+  );
+
+/** Reports the workloads that need a generated Secret, or one of its keys, which only the promotion would add. */
+const checkLateGeneratedSecret = (
+  { ref, live, next }: Pick<PlannedObject, 'ref' | 'live' | 'next'>,
+  workloads: readonly KubeObject[],
+): readonly Finding[] => {
+  const name = findGeneratedSecretName(next);
+  if (live === null || name === null) return [];
+  const secret = { kind: 'Secret', name };
+  const readers = workloads.filter((workload) => workloadReadsConfig(workload, secret));
+  if (name !== findGeneratedSecretName(live))
+    return readers.map((reader) => buildLatePrerequisiteFinding(reader, `Secret ${name}`, ref));
+
+  const earlyKeys = listGeneratedSecretKeys(withAdditions(live, next));
+  const lateKeys = listGeneratedSecretKeys(next).filter((key) => !earlyKeys.includes(key));
+  return readers.flatMap((reader) => {
+    const keys = listRequiredConfigKeys(reader, secret).filter((key) => lateKeys.includes(key));
+    if (keys.length === 0) return [];
+    const finding = buildLatePrerequisiteFinding(reader, `the key ${keys.join(', ')}`, ref);
+    return hasUnlistedSecretKeys(live) ? downgradeToWarning(finding) : finding;
+  });
+};
+
+export const checkLatePrerequisites = ({ items, plan, canaries }: ApplicationPlan): readonly Finding[] => {
+  if (canaries.length === 0) return [];
+  const backends = items
+    .filter((item) => isRollingWorkloadKind(item.ref) && isAppliedEarly(item, plan.changes))
+    .map(({ next }) => next);
+  const workloads = [...backends, ...canaries.flatMap(({ next }) => next ?? [])];
+  const findings = items.flatMap((item) => checkLatePolicy(item, plan.changes));
+  for (const { ref, live, next } of items.filter(
+    (item) => item.request !== null && !isAppliedEarly(item, plan.changes),
+  )) {
+    if (live === null) continue;
+    findings.push(...checkLateGeneratedSecret({ ref, live, next }, workloads));
+    for (const backend of backends.filter((workload) => workloadReadsConfig(workload, ref))) {
+      const keys = listRequiredConfigKeys(backend, ref).filter((key) => !(key in asRecord(live['data'])));
+      if (keys.length > 0) findings.push(buildLatePrerequisiteFinding(backend, `the key ${keys.join(', ')}`, ref));
+    }
+  }
+  return findings;
+};

@@ -1,0 +1,291 @@
+// Turns the rollback record of an `apply` or `followers` release into the desired objects of an ordinary release.
+
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  formatObjectRef,
+  type KubeObject,
+  type ObjectRef,
+  SECRET,
+  toCacheKey,
+} from '../../../base/kube/objects/objects.ts';
+import { mergePermissions } from '../../../base/kube/objects/rbac.ts';
+import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../../base/model/application.ts';
+import { listNamedDeployments } from '../../../base/model/group.ts';
+import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import { mapInBatches } from '../../../base/util/batches.ts';
+import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { checkRbacPermissions } from '../../../preflight/rbac.ts';
+import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
+import { readCreatingRolloutId } from '../objects/apply.ts';
+import { listRollbackRecordNames, readRecordToUndo } from '../objects/record.ts';
+import { refersToObject } from '../objects/references.ts';
+import { withDataPreserved } from '../objects/retention.ts';
+import { workloadReadsConfig } from '../objects/workloads.ts';
+import { readRollbackRecords } from '../rollback/record-store.ts';
+import { restoreReplacedObject } from '../rollback/replaced.ts';
+import { listCreatedRefs, readUndoneWrites, type UndoneRelease } from '../rollback/undone-release.ts';
+import { computeReleaseDigest, type ResultOrFindings } from '../source.ts';
+import { findCreatedObjectsToKeep } from '../tasks/created-objects.ts';
+import { isClaimOperatorResource } from '../tasks/delete.ts';
+import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
+import type { LiveObject } from '../tasks/keep.ts';
+import type { ApplicationPlan } from './application-plan.ts';
+import { buildObjectPermission, isSameKubeObject } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import type { Deletions } from './prune.ts';
+
+export const buildRollbackIncompleteFinding = (skippedAction: string, advice: string): Finding =>
+  createFinding('rollback-incomplete', 'command', `The rollback does not ${skippedAction}`, advice);
+
+export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
+  createFinding(
+    'rollback-released-apart',
+    'deployment',
+    `The last release of ${names.join(', ')} was not made together with the other Deployments`,
+    `Roll back ${names.join(', ')} in a separate step first, or release the earlier commit`,
+  );
+
+/** Reports the missing permissions together, with their Role. If none is missing, reports the errors as they are. */
+const rejectUnreadable = async (
+  { application: { cluster }, namespace, signal }: PlanningContext,
+  forbiddenRefs: readonly Omit<ObjectRef, 'name'>[],
+  errors: readonly Finding[],
+): Promise<ResultOrFindings<never>> => {
+  const permissions = forbiddenRefs
+    .filter((ref) => ref.namespace !== '')
+    .map((ref) => buildObjectPermission(ref, ['get', 'create', 'patch']));
+  const denied =
+    permissions.length === 0
+      ? []
+      : await checkRbacPermissions(cluster, mergePermissions(permissions), namespace, signal);
+  return problem(denied.length > 0 ? denied : errors);
+};
+
+/** Reads the entries of a release's rollback records. The value is null if one of them was deleted or changed. */
+export const readRecordedEntries = async (
+  planning: PlanningContext,
+  { rollbackRecords = [] }: ReleaseRecord,
+): Promise<ResultOrFindings<readonly ReplacedObject[] | null>> => {
+  const { application, namespace } = planning;
+  const result = await readRollbackRecords(application, namespace, rollbackRecords);
+  if (result.kind === 'ok') return ok(result.value);
+  if (result.kind === 'missing') return ok(null);
+  const error = toApiErrorFinding(result, 'the rollback record', application.cluster.server);
+  return rejectUnreadable(planning, result.kind === 'forbidden' ? [{ ...SECRET, namespace }] : [], [error]);
+};
+
+interface UndoneObject {
+  readonly ref: ObjectRef;
+  readonly live: KubeObject | null;
+  /** Empty if the object's earlier version is not known. */
+  readonly writes: readonly ReplacedObject[];
+}
+
+const readUndoneObjects = async (
+  planning: PlanningContext,
+  release: UndoneRelease,
+): Promise<ResultOrFindings<readonly UndoneObject[]>> => {
+  const {
+    application: { cluster },
+    signal,
+  } = planning;
+  const forbiddenRefs: ObjectRef[] = [];
+  const createdKeys = new Set(listCreatedRefs(release).map(toCacheKey));
+  const refs = new Map([...release.entries, ...release.record.changes].map(({ ref }) => [toCacheKey(ref), ref]));
+  const findings: Finding[] = [];
+  const objects = await mapInBatches([...refs], async ([key, ref]): Promise<readonly UndoneObject[]> => {
+    if (createdKeys.has(key)) return [];
+    const result = await cluster.read(ref, signal);
+    if (result.kind === 'forbidden') forbiddenRefs.push(ref);
+    const live = result.kind === 'ok' ? result.value : null;
+    const writes =
+      result.kind === 'ok' || result.kind === 'missing' ? await readUndoneWrites(release, ref, live) : result;
+    if (writes.kind === 'ok') return [{ ref, live, writes: writes.value }];
+    findings.push(toApiErrorFinding(writes, formatObjectRef(ref), cluster.server));
+    return [];
+  });
+  return findings.length > 0 ? rejectUnreadable(planning, forbiddenRefs, findings) : ok(objects.flat());
+};
+
+/** Lists the Deployments in `deployment` that the last release of stable did not make. */
+const listDeploymentsReleasedApart = (
+  { spec, deployments }: PlanningContext,
+  record: ReleaseRecord,
+  objects: readonly UndoneObject[],
+): readonly string[] => {
+  const wasWritten = (name: string): boolean =>
+    objects.some(({ ref, writes }) => ref.kind === DEPLOYMENT.kind && ref.name === name && writes.length > 0);
+  // A rollback marks one Deployment after another as complete, and can be killed between them.
+  const hasCompletedOpenRollback = (live: KubeObject): boolean =>
+    record.openRollback?.records.some(({ name }) => listRollbackRecordNames(live).includes(name)) === true;
+  return deployments
+    .filter((live) => readRecordToUndo(live)?.digest !== record.digest && !hasCompletedOpenRollback(live))
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => listNamedDeployments(spec).includes(name))
+    .filter((name) => record.group?.includes(name) || !wasWritten(name));
+};
+
+/**
+ * Rejects a rollback that would start the earlier version without one of its Secrets. Version 1.0.0 recorded no
+ * Secrets, so after one of its releases it is enough that the Secret exists.
+ */
+const checkUnknownObjects = (
+  { spec }: PlanningContext,
+  record: ReleaseRecord,
+  unknownObjects: readonly UndoneObject[],
+  restored: readonly KubeObject[],
+): readonly Finding[] => {
+  const findings: Finding[] = [];
+  const advice = 'Release the earlier commit with `command: run`';
+  for (const { ref, live } of unknownObjects) {
+    if (ref.kind === DEPLOYMENT.kind && listNamedDeployments(spec).includes(ref.name) && hadCanary(record, ref))
+      findings.push(
+        createFinding(
+          'rollback-no-revision',
+          formatObjectRef(ref),
+          `${formatObjectRef(ref)} has no earlier ReplicaSet, and no rollback record`,
+          advice,
+        ),
+      );
+    const isLost = ref.kind === 'Secret' && (live === null || record.rollbackRecords !== undefined);
+    if (!isLost || !restored.some((workload) => workloadReadsConfig(workload, ref))) continue;
+    const message = `The earlier version reads Secret ${ref.name}, whose earlier content is not on record`;
+    findings.push(
+      createFinding('rollback-secret-unknown', 'command', message, advice, { allow: `Secret/${ref.name}` }),
+    );
+  }
+  return findings;
+};
+
+const hadCanary = ({ changes }: ReleaseRecord, ref: ObjectRef): boolean =>
+  changes.some((change) => change.when === 'canary' && toCacheKey(change.ref) === toCacheKey(ref));
+
+interface SortedObjects {
+  /** The objects that the rollback releases, in their earlier version. */
+  readonly objects: KubeObject[];
+  /** The objects that cannot be restored. */
+  readonly unknownObjects: UndoneObject[];
+  /** The objects that are not restored, or only in part, because data would be lost. */
+  readonly dataRefs: ObjectRef[];
+}
+
+const sortUndoneObjects = async (
+  { application }: PlanningContext,
+  { changes }: ReleaseRecord,
+  undoneObjects: readonly UndoneObject[],
+): Promise<SortedObjects> => {
+  // A workload that was only restarted is released as it is, so that it restarts again with the earlier config.
+  const isUnknown = ({ ref, writes }: UndoneObject): boolean =>
+    writes.length === 0 &&
+    changes.some((change) => change.action !== 'restart' && toCacheKey(change.ref) === toCacheKey(ref));
+  const lostServices = undoneObjects
+    .filter((undone) => isUnknown(undone) && undone.live === null && undone.ref.kind === 'Service')
+    .map(({ ref }) => ({ ...ref, metadata: ref }));
+
+  const sorted: SortedObjects = { objects: [], unknownObjects: [], dataRefs: [] };
+  for (const undone of undoneObjects) {
+    const { ref, live, writes } = undone;
+    const restored = restoreReplacedObject(writes, live);
+    // A route that went back to a Service that is gone would answer every request with an error.
+    const routesToLostService =
+      restored !== null &&
+      ref.kind !== DEPLOYMENT.kind &&
+      lostServices.some((service) => refersToObject(restored, service));
+    if (isUnknown(undone) || routesToLostService) sorted.unknownObjects.push(undone);
+    else if (restored === null) continue;
+    else if (live !== null && (await isClaimOperatorResource(application, live))) sorted.dataRefs.push(ref);
+    else {
+      const preserved = withDataPreserved(restored, live);
+      sorted.objects.push(preserved);
+      if (toCanonicalJson(preserved) !== toCanonicalJson(restored)) sorted.dataRefs.push(ref);
+    }
+  }
+  return sorted;
+};
+
+export const buildRollbackFromRecord = async (
+  planning: PlanningContext,
+  record: ReleaseRecord,
+): Promise<ResultOrFindings<DesiredRelease>> => {
+  const { application, spec, namespace, rolloutId } = planning;
+  const entries = await readRecordedEntries(planning, record);
+  if (!entries.ok) return entries;
+  const stable = createObjectRef(DEPLOYMENT, namespace, spec.deployment);
+  const release = { application, stable, record, entries: entries.value ?? [] };
+  const undoneObjects = await readUndoneObjects(planning, release);
+  if (!undoneObjects.ok) return undoneObjects;
+  const releasedApart = listDeploymentsReleasedApart(planning, record, undoneObjects.value);
+  if (releasedApart.length > 0) return problem([buildReleasedApartFinding(releasedApart)]);
+
+  const { objects, unknownObjects, dataRefs } = await sortUndoneObjects(planning, record, undoneObjects.value);
+  const warnings = [...checkUnknownObjects(planning, record, unknownObjects, objects)];
+  if (dataRefs.length > 0) warnings.push(buildDataPreservedFinding(dataRefs));
+  const unrestoredNames = unknownObjects.length === 0 ? [] : [formatObjectNames(unknownObjects.map(({ ref }) => ref))];
+  if (release.entries.length === 0 && record.changes.length >= MAX_ANNOTATED_CHANGES)
+    unrestoredNames.push(`the objects after the first ${MAX_ANNOTATED_CHANGES}`);
+  if (entries.value === null && unrestoredNames.length === 0)
+    unrestoredNames.push('stable, apart from its pod template');
+  const advice = 'To restore it, release the earlier commit';
+  const unrestored = `${unrestoredNames.join(', and ')}, whose earlier content is not on record`;
+  if (unrestoredNames.length > 0) warnings.push(buildRollbackIncompleteFinding(`restore ${unrestored}`, advice));
+
+  const findWrites = (live: KubeObject): readonly ReplacedObject[] =>
+    undoneObjects.value.find(({ ref }) => isSameKubeObject('', { ...ref, metadata: ref }, live))?.writes ?? [];
+  return ok({
+    via: record.via,
+    digest: computeReleaseDigest(rolloutId),
+    undoes: record.digest,
+    ...(unrestoredNames.length > 0 && { unrestored: `The rollback could not restore ${unrestored}. ${advice}` }),
+    objects,
+    created: listCreatedRefs(release),
+    migrations: [],
+    merge: (_desired, live) => withDataPreserved(restoreReplacedObject(findWrites(live), live) ?? live, live),
+    isLeftOver: (live) => readCreatingRolloutId(live) !== undefined,
+    isDue: record.openRollback !== undefined,
+    warnings,
+  });
+};
+
+export const buildDataPreservedFinding = (refs: readonly Pick<ObjectRef, 'kind' | 'name'>[]): Finding =>
+  buildRollbackIncompleteFinding(
+    `shrink or restore ${formatObjectNames(refs)}, because data may be lost`,
+    'If that is safe, change it by hand',
+  );
+
+/** Plans the removal of the objects that the undone release created. `remaining` has the others as they will be. */
+export const planRollbackDeletions = async (
+  { application, namespace, signal }: PlanningContext,
+  createdRefs: readonly ObjectRef[],
+  remaining: readonly KubeObject[],
+): Promise<ResultOrFindings<Deletions>> => {
+  const { cluster } = application;
+  const results = await mapInBatches(createdRefs, async (ref) => ({ ref, result: await cluster.read(ref, signal) }));
+  const created: LiveObject[] = [];
+  for (const { ref, result } of results) {
+    if (result.kind === 'ok') created.push({ ref, live: result.value });
+    else if (result.kind !== 'missing')
+      return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
+  }
+  const kept = await findCreatedObjectsToKeep(application, namespace, created, { remaining });
+  if (kept === null) {
+    const error = { kind: 'unreachable', message: 'a list request failed' } as const;
+    return problem([toApiErrorFinding(error, `the objects in ${namespace}`, cluster.server)]);
+  }
+  const deleted = created.map(({ ref }) => ref).filter((ref) => !kept.includes(ref));
+  const skippedAction = `delete ${formatObjectNames(kept)}, because they may hold data or be in use`;
+  const advice = `If they are not needed once the rollback is complete, run:\n${formatDeleteCommands(kept)}`;
+  const warnings = kept.length === 0 ? [] : [buildRollbackIncompleteFinding(skippedAction, advice)];
+  // A route goes before its Service, and a workload before its config.
+  return ok({ deleted: deleted.toReversed(), kept, warnings });
+};
+
+export const checkRollbackRestoresSomething = ({ plan, hasChanges }: ApplicationPlan): readonly Finding[] => {
+  if (plan.undoes === undefined || hasChanges || plan.changes.length > 0) return [];
+  const message = 'The rollback cannot undo any change of the last release';
+  return [
+    createFinding('rollback-restores-nothing', 'command', message, 'Release the earlier commit with `command: run`'),
+  ];
+};

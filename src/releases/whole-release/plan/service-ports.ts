@@ -1,0 +1,91 @@
+// Finds the changes to the Services of a Deployment that gets a canary, and reports those that would lose requests.
+
+import type { Finding } from '../../../base/findings/finding.ts';
+import { createFinding } from '../../../base/findings/finding.ts';
+import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import type { PlannedApplication } from '../../../base/model/application.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { PortChange } from '../../../base/model/service-ports.ts';
+import { isSameServicePort, listTargetPortMoves, servicePortSchema } from '../../../base/model/service-ports.ts';
+import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
+import type { Target } from '../../../base/model/target.ts';
+import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
+import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
+import { getWorkloadPodSpec, serviceSelectsWorkload } from '../objects/workloads.ts';
+import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
+import type { PlannedObject } from './compare.ts';
+
+const readServicePorts = (service: KubeObject): PortChange['before'] =>
+  servicePortSchema.array().safeParse(asRecord(service['spec'])['ports']).data ?? [];
+
+const isCoreService = ({ apiVersion, kind }: ObjectRef): boolean => apiVersion === 'v1' && kind === 'Service';
+
+export const listPortChanges = (items: readonly PlannedObject[], stable: KubeObject): readonly PortChange[] =>
+  items.flatMap(({ ref, live, next }) => {
+    if (!isCoreService(ref) || ref.namespace !== stable.metadata.namespace) return [];
+    if (live === null || !serviceSelectsWorkload(live, stable)) return [];
+    const [before, after] = [readServicePorts(live), readServicePorts(next)];
+    return toCanonicalJson(before) === toCanonicalJson(after) ? [] : [{ service: ref.name, before, after }];
+  });
+
+export const listRemovedServicePorts = ({ before, after }: PortChange): readonly number[] =>
+  before.filter((port) => !after.some((other) => isSameServicePort(port, other))).map(({ port }) => port);
+
+const isServiceDeleted = ({ changes }: PlannedApplication, name: string | null): boolean =>
+  changes.some(({ ref, action }) => action === 'delete' && isCoreService(ref) && ref.name === name);
+
+/** True if the release removes the Service or a port to which the route sends today. */
+export const removesRouteBackend = (
+  { plan, items }: ApplicationPlan,
+  { service }: Target,
+  stable: KubeObject,
+): boolean =>
+  isServiceDeleted(plan, service) ||
+  listPortChanges(items, stable).some(
+    (change) => change.service === service && listRemovedServicePorts(change).length > 0,
+  );
+
+const resolveContainerPort = (workload: KubeObject | null, port: string): string | undefined => {
+  if (/^\d+$/.test(port)) return port;
+  const ports = asRecordArray(getWorkloadPodSpec(workload)['containers']).flatMap(({ ports }) => asRecordArray(ports));
+  return ports.find(({ name }) => name === port)?.['containerPort']?.toString();
+};
+
+const NAMED_PORT_ADVICE =
+  'Use two releases. First give the container port a name, and set `targetPort` to that name. Then change its number';
+
+const checkTargetPortMoves = (change: PortChange, { stable, next }: PlannedCanary, plan: Plan): readonly Finding[] => {
+  // A switch between a port's number and its name moves nothing.
+  const moves = listTargetPortMoves(change).filter(({ from, to }) =>
+    [stable, next ?? stable].some(
+      (workload) => resolveContainerPort(workload, from) !== resolveContainerPort(workload, to),
+    ),
+  );
+  if (moves.length === 0) return [];
+  const { service, selectors } = plan.target;
+  const where = `Service ${change.service}`;
+  const state = `${where} moves its target port ${moves.map(({ from, to }) => `from ${from} to ${to}`).join(', ')}`;
+  if (change.service === service && (isStableUpdatedUnderTraffic(plan) || selectors !== undefined)) {
+    const message = `${state}. It must reach both versions during this rollout, and can send to only one port`;
+    return [createFinding('target-port-shared', where, message, NAMED_PORT_ADVICE, { allow: `Service/${service}` })];
+  }
+  const message = `${state}. Clients that bypass the route lose requests while stable's pods are replaced`;
+  return [createFinding('target-port-moves', where, message, NAMED_PORT_ADVICE)];
+};
+
+export const checkServiceChanges = (
+  applicationPlan: ApplicationPlan,
+  canary: PlannedCanary,
+  plan: Plan,
+): readonly Finding[] => {
+  const findings = listPortChanges(applicationPlan.items, canary.stable).flatMap((change) =>
+    checkTargetPortMoves(change, canary, plan),
+  );
+  if (!removesRouteBackend(applicationPlan, plan.target, canary.stable)) return findings;
+  const where = `Service ${plan.target.service}`;
+  const subject = isServiceDeleted(applicationPlan.plan, plan.target.service) ? where : `a port of ${where}`;
+  const message = `The release removes ${subject}. Requests to it fail until their route or client has switched`;
+  const advice =
+    'To lose none, use two releases. First add the new Service or port and switch to it. Then remove the old one';
+  return [...findings, createFinding('service-address-removed', where, message, advice)];
+};

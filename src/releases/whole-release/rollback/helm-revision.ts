@@ -1,0 +1,99 @@
+// A Helm revision has what the chart rendered, not what ran: it lacks hand edits and `image` releases, and its claims
+// may have grown since. So its manifest is corrected before `helm rollback` applies it.
+import { createFinding } from '../../../base/findings/finding.ts';
+import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import { mapInBatches } from '../../../base/util/batches.ts';
+import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
+import type { Application } from '../application.ts';
+import { readStoredHelmRevision } from '../helm/storage.ts';
+import { simulateHelmUpgrade } from '../objects/merge.ts';
+import { withDataPreserved } from '../objects/retention.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
+import { undoObjectChange } from '../objects/undo.ts';
+import { createObjectRefResolver, formatObjectName, isSameKubeObject, withNameAndNamespace } from '../plan/compare.ts';
+import { concatResultLists, type ResultOrFindings } from '../source.ts';
+import { isClaimOperatorResource } from '../tasks/delete.ts';
+import { predictStoredObject } from '../tasks/dry-run.ts';
+import { createApiTimeoutSignal } from '../tasks/task.ts';
+import {
+  listEntriesOfObject,
+  restoreReplacedObject,
+  toRecordedContent,
+  withoutAllocatedAddresses,
+} from './replaced.ts';
+
+export interface HelmRollback {
+  readonly application: Application;
+  readonly namespace: string;
+  readonly release: string;
+  readonly revision: number;
+  /** The objects of the revision that is restored. */
+  readonly objects: readonly KubeObject[];
+  /** The objects of the revision that is replaced. */
+  readonly installed: readonly KubeObject[];
+  /** The entries of the rollback record of the installed revision. The list is empty if it has no record. */
+  readonly entries: readonly ReplacedObject[];
+}
+
+const toComparable = (object: KubeObject): KubeObject => withoutAllocatedAddresses(toRecordedContent(object));
+const isSameContent = (a: KubeObject, b: KubeObject): boolean =>
+  toCanonicalJson(toComparable(a)) === toCanonicalJson(toComparable(b));
+
+/** Returns the manifest itself if Helm makes the wanted object of it. */
+const correctManifest = async (
+  { application, namespace, installed, entries }: HelmRollback,
+  ref: ObjectRef,
+  manifest: KubeObject,
+  live: KubeObject | null,
+): Promise<KubeObject> => {
+  const target = withStringDataEncoded(withNameAndNamespace(manifest, ref));
+  const current = installed.find((object) => isSameKubeObject(namespace, object, manifest));
+  const helmResult =
+    live === null ? target : simulateHelmUpgrade(withStringDataEncoded(current ?? target), target, live);
+
+  // An object that the release left alone has no entries, and stays as it is.
+  const isRecorded = entries.length > 0 && (live === null || current?.apiVersion === manifest.apiVersion);
+  let wanted = (isRecorded ? restoreReplacedObject(listEntriesOfObject(entries, ref), live) : null) ?? helmResult;
+  wanted = withDataPreserved(wanted, live);
+  if (live !== null && !isSameContent(wanted, live) && (await isClaimOperatorResource(application, live)))
+    wanted = { ...wanted, spec: live['spec'] };
+  if (isSameContent(wanted, helmResult)) return manifest;
+
+  const stored = await predictStoredObject(application.cluster, ref, live, helmResult);
+  const storedWanted = live === null ? wanted : await predictStoredObject(application.cluster, ref, live, wanted);
+  const corrected = undoObjectChange(toComparable(storedWanted), toComparable(stored), target);
+  return toCanonicalJson(corrected) === toCanonicalJson(target) ? manifest : corrected;
+};
+
+/** Returns the objects of the revision, in their order. One that needs no correction is returned as it is. */
+export const correctRevisionObjects = async (
+  rollback: HelmRollback,
+): Promise<ResultOrFindings<readonly KubeObject[]>> => {
+  const { application, namespace, objects } = rollback;
+  const { cluster } = application;
+  const signal = createApiTimeoutSignal();
+  const locate = await createObjectRefResolver({ application, namespace, rolloutId: '', signal }, objects);
+  if (!locate.ok) return locate;
+  // Helm's SQL driver keeps the revisions where the action cannot correct them.
+  const storedRevision = await readStoredHelmRevision(cluster, rollback, createApiTimeoutSignal());
+  const isEditable = storedRevision.kind !== 'missing' && storedRevision.kind !== 'forbidden';
+  const editableRollback = isEditable ? rollback : { ...rollback, entries: [] };
+
+  const correctObject = async (manifest: KubeObject): Promise<ResultOrFindings<readonly KubeObject[]>> => {
+    const ref = locate.value(manifest);
+    if (ref === null) return ok([manifest]);
+    const live = await cluster.read(ref, createApiTimeoutSignal());
+    // The comparison with the cluster reports a missing permission, together with the others.
+    if (live.kind === 'forbidden') return ok([manifest]);
+    if (live.kind !== 'ok' && live.kind !== 'missing')
+      return problem([toApiErrorFinding(live, formatObjectName(ref), cluster.server)]);
+    const corrected = await correctManifest(editableRollback, ref, manifest, live.kind === 'ok' ? live.value : null);
+    if (corrected === manifest || isEditable) return ok([corrected]);
+    const message = `\`helm rollback\` could lose data of ${formatObjectName(ref)}, and Helm's storage cannot be read to prevent that`;
+    return problem([createFinding('helm-failed', 'helm', message, 'Release the earlier image with `command: run`')]);
+  };
+  return concatResultLists(await mapInBatches(objects, correctObject));
+};

@@ -1,0 +1,157 @@
+import {
+  CONFIG_MAP,
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  type KubeObject,
+  SECRET,
+} from '../../../base/kube/objects/objects.ts';
+import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import type { CallProblem } from '../../../base/ports/cluster.ts';
+import { mapInBatches } from '../../../base/util/batches.ts';
+import type { UnknownRecord } from '../../../base/util/shape.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
+import { ADDED_ENTRIES_ANNOTATION, readAddedEntryIds, withoutAddedEntries } from '../objects/additions.ts';
+import { withoutAnnotationKeys } from '../objects/apply.ts';
+import { listRollbackRecordNames } from '../objects/record.ts';
+import { getWorkloadPodSpec, withWorkloadPodSpec } from '../objects/workloads.ts';
+import { deleteObjectIfSafe } from '../tasks/delete.ts';
+import { predictStoredObject } from '../tasks/dry-run.ts';
+import {
+  createApiTimeoutSignal,
+  readLiveObject,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+  type TaskInput,
+  type TaskResult,
+  toTaskErrorResult,
+} from '../tasks/task.ts';
+import {
+  appendToRollbackRecord,
+  buildRollbackRecordRef,
+  hasRecordedStep,
+  isRollbackRecord,
+  openRollbackRecord,
+  type RecordedStep,
+} from './record-store.ts';
+import { toRecordedContent } from './replaced.ts';
+import type { UpcomingWrite } from './upcoming-writes.ts';
+
+/** `followers` changes only images. Its Role cannot create Secrets, so nothing else may go into its record. */
+const reduceToImages = (workload: KubeObject): KubeObject => {
+  const { apiVersion, kind, metadata } = workload;
+  const pickImages = (list: unknown): readonly UnknownRecord[] =>
+    asRecordArray(list).map(({ name, image }) => ({ name, image }));
+  const { containers, initContainers } = getWorkloadPodSpec(workload);
+  return withWorkloadPodSpec(
+    { apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace ?? '' } },
+    { containers: pickImages(containers), initContainers: pickImages(initContainers) },
+  );
+};
+
+const buildEntry = async (
+  context: TaskContext,
+  { ref, predict }: UpcomingWrite,
+): Promise<TaskInput<ReplacedObject>> => {
+  const live = predict === 'created' ? ok(null) : await readLiveObject(context, ref);
+  if (!live.ok) return live;
+  if (live.value === null || predict === 'created') return ok({ ref, before: null, after: null });
+  const toContent = context.plan.via === 'followers' ? reduceToImages : toRecordedContent;
+  const before = toContent(live.value);
+  if (predict === 'deleted') return ok({ ref, before, after: null });
+  const next = await predict(withoutAddedEntries(live.value));
+  if (!next.ok) {
+    // A job without the files still knows the entries that were added for the canary. The clean-up removes their list.
+    if (next.problem.kind !== 'failed' || readAddedEntryIds(live.value).length === 0) return next;
+    return ok({ ref, before, after: toContent(withoutAnnotationKeys(live.value, [ADDED_ENTRIES_ANNOTATION])) });
+  }
+  if (next.value === null) return ok({ ref, before, after: before });
+  const stored = await predictStoredObject(context.application.cluster, ref, live.value, next.value);
+  return ok({ ref, before, after: toContent(stored) });
+};
+
+const readRecordOwners = async (context: TaskContext): Promise<TaskInput<readonly KubeObject[]>> => {
+  const owners: KubeObject[] = [];
+  for (const name of context.plan.group ?? [context.stable.name]) {
+    const live = await readLiveObject(context, { ...context.stable, name });
+    if (!live.ok) return live;
+    if (live.value !== null) owners.push(live.value);
+  }
+  return ok(owners);
+};
+
+const isRefusal = ({ kind }: CallProblem): boolean => kind === 'forbidden' || kind === 'invalid';
+
+const saveEntries = async (
+  context: TaskContext,
+  step: RecordedStep,
+  writes: readonly UpcomingWrite[],
+): Promise<TaskResult> => {
+  const { application, stable, plan, rolloutId } = context;
+  const ref = buildRollbackRecordRef(stable, rolloutId);
+  const reportFailure = (error: CallProblem): TaskResult => {
+    if (!isRefusal(error)) return toTaskErrorResult(ref, error);
+    const note = `Could not store the rollback record, so \`command: rollback\` will restore only stable's pod template. It needs \`create\` on Secrets and ConfigMaps (${error.message})`;
+    return { kind: 'done', note };
+  };
+  const owners = await readRecordOwners(context);
+  if (!owners.ok) return owners.problem;
+  const index = await openRollbackRecord(application, ref, owners.value);
+  if (index.kind !== 'ok') return reportFailure(index);
+  if (hasRecordedStep(index.value, step)) return TASK_DONE;
+
+  const results = await mapInBatches(writes, (write) => buildEntry(context, write));
+  // A write that cannot be predicted, as in a job without the files, cannot be made either. Its own task reports that.
+  for (const result of results) if (!result.ok && result.problem.kind !== 'failed') return result.problem;
+  const entries = results.flatMap((result) => (result.ok ? [result.value] : []));
+
+  const kind = plan.via === 'followers' ? CONFIG_MAP : SECRET;
+  const result = await appendToRollbackRecord(application, index.value, step, entries, kind);
+  if (result.kind === 'ok') return TASK_DONE;
+  if (kind === CONFIG_MAP || !isRefusal(result)) return reportFailure(result);
+  // The Roles that commit bbafa646 printed cannot create Secrets.
+  const fallback = await appendToRollbackRecord(application, index.value, step, entries, CONFIG_MAP);
+  if (fallback.kind !== 'ok') return reportFailure(fallback);
+  // An earlier step has given the warning already.
+  if (JSON.stringify(index.value['data'] ?? {}).includes(CONFIG_MAP.kind)) return TASK_DONE;
+  const note = `Could not create a Secret, so the rollback record is in ConfigMaps, where the earlier config stays readable. Allow \`get\` and \`create\` on Secrets`;
+  return { kind: 'done', note };
+};
+
+/** Lists the task that records these writes. A release goes on without a record, because the user is warned. */
+export const listSaveReplacedObjectsTasks = (
+  context: TaskContext,
+  step: RecordedStep,
+  writes: readonly UpcomingWrite[],
+): readonly Task[] =>
+  writes.length === 0 || context.plan.isFirst
+    ? []
+    : [{ key: `save-${step}`, run: () => saveEntries(context, step, writes) }];
+
+const listRecordsInUse = async (context: TaskContext): Promise<TaskInput<readonly string[]>> => {
+  const { application, stable } = context;
+  const result = await application.cluster.list(createListRef(DEPLOYMENT, stable.namespace), createApiTimeoutSignal());
+  if (result.kind !== 'ok') return problem(toTaskErrorResult(stable, result));
+  return ok(result.value.flatMap(listRollbackRecordNames));
+};
+
+/** Deletes the last release's records after a promotion, and this release's own record otherwise. */
+export const buildDeleteUnusedRecordsTask = (context: TaskContext): Task => ({
+  key: 'delete-unused-records',
+  title: 'delete an unused rollback record',
+  run: async () => {
+    const { stable, plan, rolloutId } = context;
+    const usedNames = await listRecordsInUse(context);
+    if (!usedNames.ok) return usedNames.problem;
+    for (const name of [buildRollbackRecordRef(stable, rolloutId).name, ...(plan.earlierRecords ?? [])]) {
+      if (usedNames.value.includes(name)) continue;
+      const ref = createObjectRef(CONFIG_MAP, stable.namespace, name);
+      const options = { ref, shouldDelete: isRollbackRecord, verb: null, isOwnCopy: true } as const;
+      const result = await deleteObjectIfSafe(context, options);
+      if (result.kind !== 'done') return result;
+    }
+    return TASK_DONE;
+  },
+});

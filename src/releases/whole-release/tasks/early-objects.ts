@@ -1,0 +1,148 @@
+// Creates the new objects that the canary needs before it starts, or adopts those that a rejected release has left.
+import { getApiGroup, type KubeObject, type ObjectRef, type WriteRequest } from '../../../base/kube/objects/objects.ts';
+import type { ApplicationChange } from '../../../base/model/application.ts';
+import {
+  buildWriteRequestAsHelmFieldManager,
+  HELM_RELEASE_NAME_ANNOTATION,
+  serializeFieldNames,
+  WRITTEN_FIELDS_ANNOTATION,
+  withHelmReleaseMetadata,
+} from '../helm/ownership.ts';
+import {
+  buildCreateObjectRequest,
+  buildMergePatchRequest,
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  readCreatingRolloutId,
+  withAddedAnnotations,
+  withCreatedByAnnotation,
+  withLastAppliedAnnotation,
+  withoutAnnotationKeys,
+} from '../objects/apply.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import { loadNextVersion } from './next-version.ts';
+import { loadReleaseObject } from './release-files.ts';
+import { buildTaskKey, type Task, type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
+
+const MAX_LISTED_NAMES = 5;
+/**
+ * The size limit for the annotation that lists the fields that the action wrote. A longer list is not saved, because
+ * all annotations of an object share 256 KiB, and a CRD's field names can exceed that.
+ */
+const MAX_FIELDS_LENGTH = 64 * 1024;
+/**
+ * The most objects that the suggested `kubectl delete` command names. The command is saved in the rollout's state,
+ * where a text may not exceed 16 KiB.
+ */
+const MAX_OBJECTS_IN_COMMAND = 50;
+
+/** Adds the metadata that makes Helm or kubectl treat the object as its own. */
+export const withHelmOrKubectlOwnershipMetadata = (
+  { plan: { helm, via }, stable }: TaskContext,
+  object: KubeObject,
+): KubeObject => {
+  if (helm !== undefined) return withHelmReleaseMetadata(object, helm.release, stable.namespace);
+  return via === 'apply' ? withLastAppliedAnnotation(object) : object;
+};
+
+const writeObjectLikeKubectl = (
+  context: TaskContext,
+  { ref, action }: ApplicationChange,
+  logLine: string,
+): Promise<TaskResult> => {
+  const buildWriteRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
+    if (live !== null && (action !== 'update' || readCreatingRolloutId(live) === undefined)) return null;
+    const next = await loadNextVersion(context, ref, live);
+    if (!next.ok) return next.problem;
+    if (next.value === null) return null;
+    const object = withCreatedByAnnotation(next.value, context.rolloutId);
+    return live === null ? buildCreateObjectRequest(ref, object) : buildMergePatchRequest(ref, live, object);
+  };
+  return writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
+};
+
+/**
+ * Writes a new object as Helm would. The action's `created-by` annotation is added in a separate patch, so that Helm
+ * does not own the annotation and a failed upgrade does not remove it.
+ */
+const writeObjectLikeHelm = async (
+  context: TaskContext,
+  { ref, action }: ApplicationChange,
+  desired: KubeObject,
+  logLine: string,
+): Promise<TaskResult> => {
+  const { helm } = context.plan;
+  const buildWriteRequest = (live: KubeObject | null): WriteRequest | null => {
+    if (live !== null && action !== 'update') return null;
+    return buildWriteRequestAsHelmFieldManager(
+      ref,
+      withHelmOrKubectlOwnershipMetadata(context, desired),
+      live,
+      helm?.isServerSide === true,
+    );
+  };
+  const writeResult = await writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
+  if (writeResult.kind !== 'done') return writeResult;
+  const fields = serializeFieldNames(desired);
+  const annotations = {
+    [CREATED_BY_ANNOTATION]: context.rolloutId,
+    ...(fields.length <= MAX_FIELDS_LENGTH && { [WRITTEN_FIELDS_ANNOTATION]: fields }),
+  };
+  return writeWithConflictRetry(context, ref, (live) => {
+    if (live === null || getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION) !== helm?.release) return null;
+    return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));
+  });
+};
+
+/**
+ * Creates an object that the canary needs before it starts. If a rolled-back release left the object behind, it is
+ * updated and adopted instead.
+ */
+export const buildCreateBeforeCanaryTask = (context: TaskContext, change: ApplicationChange): Task => {
+  const { ref, action } = change;
+  const logLine = `${action === 'update' ? 'Adopted' : 'Created'} ${formatObjectName(ref)}`;
+  const writeEarlyObject = async (): Promise<TaskResult> => {
+    if (context.plan.helm === undefined) return writeObjectLikeKubectl(context, change, logLine);
+    const desired = await loadReleaseObject(context, ref);
+    if (!desired.ok) return desired.problem;
+    return writeObjectLikeHelm(context, change, desired.value, logLine);
+  };
+  return { key: buildTaskKey('create', ref), run: writeEarlyObject };
+};
+
+/**
+ * Removes the action's annotations from an object that was created before the canary. This runs after the promotion,
+ * when the object becomes a regular part of the release.
+ */
+export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }: ApplicationChange): Task => ({
+  key: buildTaskKey('release', ref),
+  run: () =>
+    writeWithConflictRetry(context, ref, (live) => {
+      if (live === null || getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) return null;
+      const next = withoutAnnotationKeys(withCreatedByAnnotation(live, null), [WRITTEN_FIELDS_ANNOTATION]);
+      return buildMergePatchRequest(ref, live, next);
+    }),
+});
+
+/** Object names are shell-quoted because the name of a Role can contain any character. */
+const quoteForShell = (word: string): string =>
+  /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+
+/** Formats one `kubectl delete` command for each namespace. */
+export const formatDeleteCommands = (refs: readonly ObjectRef[]): string => {
+  const formatKubectlResource = (ref: ObjectRef): string =>
+    quoteForShell(`${[ref.kind.toLowerCase(), getApiGroup(ref)].filter(Boolean).join('.')}/${ref.name}`);
+  return [...Map.groupBy(refs.slice(0, MAX_OBJECTS_IN_COMMAND), ({ namespace }) => namespace)]
+    .map(
+      ([namespace, group]) =>
+        `kubectl delete ${namespace === '' ? '' : `--namespace ${namespace} `}${group.map(formatKubectlResource).join(' ')}`,
+    )
+    .join('\n');
+};
+
+export const formatObjectNames = (refs: readonly Pick<ObjectRef, 'kind' | 'name'>[]): string => {
+  const names = refs.slice(0, MAX_LISTED_NAMES).map(({ kind, name }) => `${kind} ${name}`);
+  return refs.length > MAX_LISTED_NAMES
+    ? `${names.join(', ')} and ${refs.length - MAX_LISTED_NAMES} more`
+    : names.join(', ');
+};

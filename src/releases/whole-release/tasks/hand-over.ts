@@ -1,0 +1,147 @@
+// Gives the fields that a whole release wrote to their earlier owners, or to Helm or kubectl, so that no server-side
+// apply hits a field conflict.
+import { giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/objects/field-owners.ts';
+import type { KubeObject, ManagedFieldsEntry, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { createObjectRef, SERVICE, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { isHelmPlannedLast } from '../../../base/model/application.ts';
+import type { Cluster } from '../../../base/ports/cluster.ts';
+import { mapInBatches } from '../../../base/util/batches.ts';
+import { updateManagedFields } from '../../../core/rollout/reconciler/give-back-fields.ts';
+import type { HelmClient } from '../helm/client.ts';
+import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
+import {
+  giveChartFieldsToOwners,
+  isHelmFieldsEntry,
+  needsManagedFieldsRepair,
+  selectRemainingFieldConflicts,
+} from '../helm/ownership.ts';
+import { readCreatingRolloutId } from '../objects/apply.ts';
+import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
+import { isJobOrPod } from '../objects/workloads.ts';
+import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
+import { readLiveObjectsExcept } from './keep.ts';
+import { findObjectByRef } from './release-files.ts';
+import {
+  createApiTimeoutSignal,
+  createTaskFailure,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+  type TaskResult,
+  toTaskErrorResult,
+} from './task.ts';
+
+/**
+ * Restored fields go to their earlier owners. Released fields go to the tool that deploys the files, and not to the
+ * `kubectl edit` of an earlier hotfix, with which that tool would conflict.
+ */
+const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: boolean): Promise<TaskResult> => {
+  const { application, plan, members } = context;
+  const key = toCacheKey(ref);
+  const recorded = [plan, ...members].find(({ fieldOwners }) => fieldOwners?.[key])?.fieldOwners?.[key] ?? [];
+  const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] => {
+    if (plan.helm !== undefined)
+      return giveChartFieldsToOwners(live, isReleased ? recorded.filter(isHelmFieldsEntry) : recorded);
+    // A new object that outlives a rejected release has no earlier owner, and the team's next apply adopts it.
+    if (!isReleased && readCreatingRolloutId(live) !== context.rolloutId) return giveFieldsToOwners(live, recorded);
+    const owners = plan.isKubectlServerSide ? listOwnFieldsAsKubectl(live) : recorded.filter(isDeployToolEntry);
+    return giveFieldsToOwners(live, owners);
+  };
+  const problem = await updateManagedFields(application.cluster, ref, buildEntries, createApiTimeoutSignal());
+  return problem === null ? TASK_DONE : toTaskErrorResult(ref, problem);
+};
+
+export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
+  handOverObject(context, ref, true);
+
+/** Lists the objects that the release's tasks may have written. */
+const listWrittenObjects = ({ plan, stable, members }: TaskContext, isRolledBack: boolean): readonly ObjectRef[] => {
+  const refs = [stable, ...(plan.extensions ?? [])];
+  for (const { target } of members) {
+    refs.push({ ...stable, name: target.deployment });
+    for (const { service } of target.application?.portChanges ?? [])
+      refs.push(createObjectRef(SERVICE, stable.namespace, service));
+  }
+  for (const { ref, action, when } of plan.changes) {
+    const isAppliedAfterPromotion = !isRolledBack && (plan.helm === undefined || action === 'restart');
+    if (action !== 'delete' && (when === 'before' || when === 'canary' || isAppliedAfterPromotion)) refs.push(ref);
+  }
+  return [...refs, ...plan.migrations.map(({ ref }) => ref).filter((ref) => !isJobOrPod(ref))];
+};
+
+const listRoutesAndAutoscalers = ({ members }: TaskContext): readonly ObjectRef[] =>
+  members.flatMap(({ target }) => [
+    ...target.routes,
+    ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []),
+  ]);
+
+/** Returns the task that runs before Helm does, or the one that ends a release. */
+export const buildHandOverTask = (context: TaskContext, step: 'promote' | 'clean-up', isRolledBack = false): Task => ({
+  key: `hand-over-${step}`,
+  title: 'restore the field managers',
+  run: async () => {
+    const objects = listWrittenObjects(context, isRolledBack).map((ref) => ({ ref, isReleased: !isRolledBack }));
+    // Unless Helm needs them first, the rollout gives back the routes and autoscalers itself.
+    if (step === 'promote' && isHelmPlannedLast(context.plan))
+      objects.push(...listRoutesAndAutoscalers(context).map((ref) => ({ ref, isReleased: false })));
+    const uniqueObjects = [...new Map(objects.map((object) => [toCacheKey(object.ref), object])).values()];
+    const results = await mapInBatches(uniqueObjects, ({ ref, isReleased }) =>
+      handOverObject(context, ref, isReleased),
+    );
+    return (
+      results.find(({ kind }) => kind === 'unreachable') ?? results.find(({ kind }) => kind !== 'done') ?? TASK_DONE
+    );
+  },
+});
+
+/**
+ * Checks for server-side apply conflicts again just before `helm upgrade`, because an autoscaler or a user may have set
+ * a field since planning. On a conflict, Helm would apply the other objects and then fail.
+ */
+export const resolveFieldConflicts = async (
+  context: TaskContext,
+  helm: HelmClient,
+  objects: readonly KubeObject[],
+): Promise<TaskResult> => {
+  const { application, stable, plan } = context;
+  if (plan.helm?.isServerSide !== true) return TASK_DONE;
+  const liveObjects = await readLiveObjectsExcept(context, objects, []);
+  if (!liveObjects.ok) return liveObjects.problem;
+  const candidates = liveObjects.value.map(({ ref, live }) => ({
+    ref,
+    live,
+    desired: withNameAndNamespace(findObjectByRef(objects, ref, stable.namespace) ?? live, ref),
+  }));
+  const conflictingObjects = await findServerSideApplyConflicts(
+    application.cluster,
+    helm.command,
+    stable.namespace,
+    candidates,
+  );
+  for (const { ref, live, conflicts } of conflictingObjects) {
+    const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, true);
+    if (remainingConflicts.length > 0) {
+      const { message, advice } = buildFieldConflictFinding(ref, remainingConflicts);
+      return createTaskFailure('promote-failed', `${message}. ${advice}`);
+    }
+    const result = await handFieldsOverToHelm(context, ref);
+    if (result.kind !== 'done') return result;
+  }
+  return TASK_DONE;
+};
+
+/**
+ * Removes the field manager that an earlier version of the action left on a chart's objects. Failures are ignored,
+ * because the next release tries again.
+ */
+export const repairFieldManagers = async (
+  cluster: Cluster,
+  items: readonly PlannedObject[],
+  log: (text: string) => void,
+): Promise<void> => {
+  await mapInBatches(items, async ({ ref, live }) => {
+    if (live === null || !needsManagedFieldsRepair(live)) return;
+    if ((await updateManagedFields(cluster, ref, giveChartFieldsToOwners, createApiTimeoutSignal())) === null)
+      log(`Repaired the field managers that an earlier version left on ${formatObjectName(ref)}`);
+  });
+};

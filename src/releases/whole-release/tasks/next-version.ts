@@ -1,0 +1,53 @@
+// Works out what a release makes of one live object. Its tasks write this, and its rollback record predicts it.
+import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { simulateKubectlApply, withLastAppliedAnnotation } from '../objects/apply.ts';
+import { simulateHelmUpgrade } from '../objects/merge.ts';
+import { withAutoscaledReplicas } from '../objects/replicas.ts';
+import { withDataPreserved } from '../objects/retention.ts';
+import { withPinnedImages } from '../objects/workloads.ts';
+import { restoreReplacedObject } from '../rollback/replaced.ts';
+import { loadUndoneRelease, readUndoneWrites } from '../rollback/undone-release.ts';
+import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
+import { type TaskContext, type TaskInput, toTaskErrorResult } from './task.ts';
+
+const loadEarlierVersion = async (
+  context: TaskContext,
+  ref: ObjectRef,
+  live: KubeObject | null,
+): Promise<TaskInput<KubeObject | null>> => {
+  const release = await loadUndoneRelease(context);
+  if (!release.ok) return release;
+  const writes = await readUndoneWrites(release.value, ref, live);
+  if (writes.kind !== 'ok') return problem(toTaskErrorResult(ref, writes));
+  const restored = restoreReplacedObject(writes.value, live);
+  return ok(restored && withDataPreserved(restored, live));
+};
+
+const loadVersionFromFiles = async (
+  context: TaskContext,
+  ref: ObjectRef,
+  live: KubeObject | null,
+): Promise<TaskInput<KubeObject>> => {
+  const desired = await loadReleaseObject(context, ref);
+  if (!desired.ok) return desired;
+  if (context.plan.helm === undefined)
+    return ok(live === null ? withLastAppliedAnnotation(desired.value) : simulateKubectlApply(desired.value, live));
+  if (live === null) return desired;
+  const installed = findObjectByRef(await loadInstalledObjects(context), ref, context.stable.namespace);
+  return ok(simulateHelmUpgrade(installed ?? {}, desired.value, live));
+};
+
+/** Returns the object as the release leaves it, before the API server fills in defaults, or null to leave it alone. */
+export const loadNextVersion = async (
+  context: TaskContext,
+  ref: ObjectRef,
+  live: KubeObject | null,
+): Promise<TaskInput<KubeObject | null>> => {
+  const { undoes, pins, autoscaled = [] } = context.plan;
+  const version = await (undoes === undefined ? loadVersionFromFiles : loadEarlierVersion)(context, ref, live);
+  if (!version.ok || version.value === null) return version;
+  const next = withPinnedImages(version.value, pins);
+  const isAutoscaled = autoscaled.some((other) => toCacheKey(other) === toCacheKey(ref));
+  return ok(isAutoscaled && live !== null ? withAutoscaledReplicas(next, live) : next);
+};

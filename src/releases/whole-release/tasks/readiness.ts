@@ -1,0 +1,63 @@
+// The task that waits for a workload of the release to become ready.
+
+import { describeWhyPodIsPending } from '../../../base/kube/objects/job-outcome.ts';
+import { createListRef, type KubeObject, type ObjectRef, POD } from '../../../base/kube/objects/objects.ts';
+import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
+import type { ReasonCode } from '../../../base/model/reason.ts';
+import { formatDuration } from '../../../base/util/format.ts';
+import { asRecord } from '../../../base/util/shape.ts';
+import { formatPodLabelSelector, getWorkloadReadiness, listWorkloadImages } from '../objects/workloads.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import {
+  buildTaskKey,
+  createApiTimeoutSignal,
+  createTaskFailure,
+  readLiveObject,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+} from './task.ts';
+
+/** A new pod that cannot start fails the task only after this long. */
+const STARTUP_GRACE_MS = 60_000;
+
+export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: ReasonCode): Task => ({
+  key: buildTaskKey('await', ref),
+  run: async (elapsedMs) => {
+    const workload = await readLiveObject(context, ref);
+    if (!workload.ok) return workload.problem;
+    const live = workload.value;
+    const name = formatObjectName(ref);
+    if (live === null) return createTaskFailure(code, `${name} no longer exists`);
+    const readiness = getWorkloadReadiness(live);
+    if (readiness.kind === 'ready') {
+      context.log(`${name} is ready`);
+      return TASK_DONE;
+    }
+    // The timeout scales with the number of replicas, because a rolling update replaces pods one after another.
+    const replicas =
+      Number(asRecord(live['spec'])['replicas'] ?? asRecord(live['status'])['desiredNumberScheduled']) || 1;
+    const limitMs = context.readyMs * Math.max(1, replicas);
+    const podList = await context.application.cluster.list(
+      createListRef(POD, ref.namespace, formatPodLabelSelector(live)),
+      createApiTimeoutSignal(),
+    );
+    const images = JSON.stringify(listWorkloadImages(live));
+    const runsCurrentImages = (pod: KubeObject): boolean =>
+      listWorkloadImages({ ...pod, spec: { template: pod } }).every(({ image }) => images.includes(image));
+    const pods = (podList.kind === 'ok' ? podList.value : []).filter(
+      (pod) => pod.metadata.deletionTimestamp === undefined,
+    );
+    // A pod that cannot start fails the task only if it runs the new images, because old pods may be failing too. It
+    // also gets a grace period, because a service that it depends on may have just been created.
+    const permanentFailure =
+      elapsedMs < STARTUP_GRACE_MS ? null : findPermanentStartFailure(pods.filter(runsCurrentImages));
+    const podProblem = permanentFailure ?? describeWhyPodIsPending(pods);
+    const why = `${readiness.why}${podProblem === null ? '' : `; ${podProblem}`}`;
+    if (readiness.kind === 'failed' || permanentFailure !== null)
+      return createTaskFailure(code, `${name} did not become ready (${why})`);
+    if (elapsedMs >= limitMs)
+      return createTaskFailure(code, `${name} was not ready within ${formatDuration(limitMs)} (${why})`);
+    return { kind: 'waiting', why: `${name} (${why})` };
+  },
+});

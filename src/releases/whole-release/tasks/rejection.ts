@@ -1,0 +1,212 @@
+// Takes back what a release wrote before its verdict, once it is rejected. Whatever must stay is reported.
+import { isSameImage } from '../../../base/kube/objects/image-name.ts';
+import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { hashTemplateIgnoringRestarts } from '../../../core/workloads/deployment/read/template.ts';
+import { readStoredHelmRevision } from '../helm/storage.ts';
+import { ADDED_ENTRIES_ANNOTATION, withoutAddedEntries } from '../objects/additions.ts';
+import {
+  buildCreateObjectRequest,
+  buildMergePatchRequest,
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  readCreatingRolloutId,
+  readLastAppliedConfig,
+} from '../objects/apply.ts';
+import { holdsDataOfOthers, withDataPreserved } from '../objects/retention.ts';
+import { getWorkloadPodTemplate, listWorkloadImages } from '../objects/workloads.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
+import { listEntriesOfObject, restoreReplacedObject } from '../rollback/replaced.ts';
+import { findCreatedObjectsToKeep } from './created-objects.ts';
+import { deleteObjectIfSafe, isClaimOperatorResource } from './delete.ts';
+import { formatDeleteCommands, formatObjectNames } from './early-objects.ts';
+import { buildKeepExtensionTask } from './extensions.ts';
+import { listEarlyHooks, withoutHookMarks } from './hooks.ts';
+import type { LiveObject } from './keep.ts';
+import {
+  buildTaskKey,
+  createApiTimeoutSignal,
+  readLiveObject,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+  type TaskInput,
+  type TaskResult,
+  toTaskErrorResult,
+  writeWithConflictRetry,
+} from './task.ts';
+
+const MAY_BE_NEEDED = 'Stable was deployed by other means during the rollout, and may need that';
+
+/** True if stable's new pod template came from the team's own `helm upgrade` or `kubectl apply`, or may have. */
+const wasDeployedFromFiles = async ({ application, plan, stable }: TaskContext, live: KubeObject): Promise<boolean> => {
+  if (plan.helm === undefined) {
+    const applied = readLastAppliedConfig(live) ?? live;
+    return toCanonicalJson(listWorkloadImages(applied)) === toCanonicalJson(listWorkloadImages(live));
+  }
+  const next = { namespace: stable.namespace, release: plan.helm.release, revision: plan.helm.revision + 1 };
+  return (await readStoredHelmRevision(application.cluster, next, createApiTimeoutSignal())).kind !== 'missing';
+};
+
+const runsRejectedImages = ({ target }: Plan, live: KubeObject): boolean =>
+  target.images.every(({ image }) => listWorkloadImages(live).some((running) => isSameImage(running.image, image)));
+
+/** A hotfix with `kubectl set image` was not built for this release's objects, unless it sets the release's image. */
+const mayStableNeedRelease = async (context: TaskContext): Promise<TaskInput<boolean>> => {
+  for (const member of context.members) {
+    const stable = await readLiveObject(context, { ...context.stable, name: member.target.deployment });
+    if (!stable.ok) return stable;
+    const live = stable.value;
+    if (live === null || hashTemplateIgnoringRestarts(getWorkloadPodTemplate(live)) === member.stableTemplate) continue;
+    if (runsRejectedImages(member, live) || (await wasDeployedFromFiles(context, live))) return ok(true);
+  }
+  return ok(false);
+};
+
+const reportStillChanged = (ref: ObjectRef, why: string): TaskResult => ({
+  kind: 'done',
+  note: `${formatObjectName(ref)} still has the changes of this release. ${why}`,
+});
+
+const removeAddedEntries = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
+  const mayBeNeeded = await mayStableNeedRelease(context);
+  if (!mayBeNeeded.ok) return mayBeNeeded.problem;
+  return writeWithConflictRetry(context, ref, async (live) => {
+    if (live === null || getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION) === undefined) return null;
+    const isCrd = live.kind === 'CustomResourceDefinition';
+    if (!mayBeNeeded.value && !isCrd) return buildMergePatchRequest(ref, live, withoutAddedEntries(live));
+    const result = await buildKeepExtensionTask(context, ref).run(0);
+    const why = isCrd ? 'Objects may have stored data in its new fields' : MAY_BE_NEEDED;
+    return result.kind === 'done' ? reportStillChanged(ref, why) : result;
+  });
+};
+
+const readReplacedHooks = async (context: TaskContext): Promise<TaskInput<readonly ReplacedObject[]>> => {
+  if (listEarlyHooks(context).length === 0) return ok([]);
+  const ref = buildRollbackRecordRef(context.stable, context.rolloutId);
+  const saved = await readOpenRollbackRecord(context.application, ref, ['prepare']);
+  if (saved.kind === 'ok') return ok(saved.value);
+  return saved.kind === 'missing' ? ok([]) : problem(toTaskErrorResult(ref, saved));
+};
+
+const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
+  const hooks = await readReplacedHooks(context);
+  if (!hooks.ok) return hooks.problem;
+  const entries = listEntriesOfObject(hooks.value, ref);
+  if (entries[0]?.before === null) return TASK_DONE;
+  const mayBeNeeded = await mayStableNeedRelease(context);
+  if (!mayBeNeeded.ok) return mayBeNeeded.problem;
+
+  const restore = (): Promise<TaskResult> =>
+    writeWithConflictRetry(
+      context,
+      ref,
+      async (live) => {
+        // A hook that is gone was deleted by this release, under its policy or to replace it.
+        const restored = restoreReplacedObject(
+          live === null ? entries.map((entry) => ({ ...entry, after: null })) : entries,
+          live,
+        );
+        if (live === null || restored === null) return restored && buildCreateObjectRequest(ref, restored);
+        if (getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== context.rolloutId) return null;
+        if (entries.length === 0) return reportStillChanged(ref, 'Its earlier content was not recorded');
+        if (mayBeNeeded.value) return reportStillChanged(ref, MAY_BE_NEEDED);
+        const next = withDataPreserved(restored, live);
+        if (next !== restored || (await isClaimOperatorResource(context.application, live)))
+          return reportStillChanged(ref, 'It may hold data');
+        return buildMergePatchRequest(ref, live, withoutHookMarks(next));
+      },
+      `Restored the hook ${formatObjectName(ref)}`,
+    );
+  const result = await restore();
+  if (result.kind !== 'failed' || result.reason.code !== 'refused-by-cluster') return result;
+  // The release changed an immutable field, so it had replaced the hook.
+  const shouldDelete = (live: KubeObject): boolean =>
+    getObjectAnnotation(live, CREATED_BY_ANNOTATION) === context.rolloutId;
+  const deleteResult = await deleteObjectIfSafe(context, { ref, shouldDelete, verb: null });
+  return deleteResult === TASK_DONE ? restore() : deleteResult;
+};
+
+const readOwnObjects = async (
+  context: TaskContext,
+  refs: readonly ObjectRef[],
+): Promise<TaskInput<readonly LiveObject[]>> => {
+  const objects: LiveObject[] = [];
+  for (const ref of refs) {
+    const result = await readLiveObject(context, ref);
+    if (!result.ok) return result;
+    const live = result.value;
+    if (live !== null && !live.metadata.deletionTimestamp && readCreatingRolloutId(live) === context.rolloutId)
+      objects.push({ ref, live });
+  }
+  return ok(objects);
+};
+
+const removeNewObjects = async (context: TaskContext, earlyRefs: readonly ObjectRef[]): Promise<TaskResult> => {
+  const { application, stable, plan } = context;
+  const hooks = await readReplacedHooks(context);
+  if (!hooks.ok) return hooks.problem;
+  const refs = [...earlyRefs, ...hooks.value.filter(({ before }) => before === null).map(({ ref }) => ref)];
+  const created = await readOwnObjects(context, refs);
+  if (!created.ok) return created.problem;
+  if (created.value.length === 0) return TASK_DONE;
+  const mayBeNeeded = await mayStableNeedRelease(context);
+  if (!mayBeNeeded.ok) return mayBeNeeded.problem;
+  if (mayBeNeeded.value) {
+    const names = formatObjectNames(created.value.map(({ ref }) => ref));
+    return { kind: 'done', note: `The new objects of this release stay: ${names}. ${MAY_BE_NEEDED}` };
+  }
+
+  const options = { rejectedDeployments: plan.group ?? [] };
+  const keptRefs = await findCreatedObjectsToKeep(application, stable.namespace, created.value, options);
+  if (keptRefs === null) return { kind: 'unreachable', why: "the users of the release's new objects" };
+  for (const { ref, live } of created.value.toReversed()) {
+    if (keptRefs.includes(ref)) continue;
+    const shouldDelete = (current: KubeObject): boolean =>
+      current.metadata.uid === live.metadata.uid && !holdsDataOfOthers(current);
+    // An object that may not be deleted is listed below, with those that are kept.
+    const result = await deleteObjectIfSafe(context, { ref, shouldDelete, verb: 'Deleted' });
+    if (result.kind === 'unreachable') return result;
+  }
+
+  const remaining = await readOwnObjects(context, refs);
+  if (!remaining.ok) return remaining.problem;
+  const remainingRefs = remaining.value.map(({ ref }) => ref);
+  if (remainingRefs.length === 0) return TASK_DONE;
+  const undeleted = remainingRefs.filter((ref) => !keptRefs.includes(ref));
+  let text = `These new objects stay, because they may hold data or be in use: ${formatObjectNames(keptRefs)}. `;
+  if (keptRefs.length === 0) text = '';
+  if (undeleted.length > 0) text += `Could not delete ${formatObjectNames(undeleted)}. `;
+  text += 'The next release adopts them. If nothing needs them, this removes them with their data:';
+  return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
+};
+
+export const listUndoEarlyWritesTasks = (context: TaskContext): readonly Task[] => {
+  const { extensions = [], changes } = context.plan;
+  const hookRefs = listEarlyHooks(context).map(({ ref }) => ref);
+  const earlyRefs = changes.filter(({ when }) => when === 'before').map(({ ref }) => ref);
+  const tasks: Task[] = [];
+  for (const ref of extensions)
+    tasks.push({
+      key: buildTaskKey('end-extension', ref),
+      title: `restore ${formatObjectName(ref)}`,
+      run: () => removeAddedEntries(context, ref),
+    });
+  for (const ref of hookRefs)
+    tasks.push({
+      key: buildTaskKey('restore-hook', ref),
+      title: `restore ${formatObjectName(ref)}`,
+      run: () => restoreHook(context, ref),
+    });
+  if (earlyRefs.length + hookRefs.length > 0)
+    tasks.push({
+      key: 'remove-new-objects',
+      title: `remove ${formatObjectNames([...earlyRefs, ...hookRefs])}`,
+      run: () => removeNewObjects(context, earlyRefs),
+    });
+  return tasks;
+};

@@ -1,0 +1,237 @@
+// Loads the chart or manifests for the tasks of a release. The saved state has only object names, so the content comes
+// from this workflow job's own inputs. Those must match the inputs that the rollout was planned with.
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
+import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../../base/kube/objects/objects.ts';
+import { type GeneratedDocument, generatedDocumentsSchema } from '../../../base/model/application.ts';
+import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import { asRecord, asString, parseJson } from '../../../base/util/shape.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import type { HelmClient } from '../helm/client.ts';
+import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
+import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import { restoreRevisionHooks } from '../rollback/helm-hooks.ts';
+import { correctRevisionObjects } from '../rollback/helm-revision.ts';
+import { loadUndoneRelease } from '../rollback/undone-release.ts';
+import type { ResultOrFindings } from '../source.ts';
+import {
+  hasSameReleaseDigest,
+  listConfigHooks,
+  listManifestObjects,
+  type ReleaseSource,
+  withHooksAsMigrations,
+} from '../source.ts';
+import {
+  createTaskFailure,
+  readLiveObject,
+  type Task,
+  type TaskContext,
+  type TaskInput,
+  type TaskResult,
+  writeWithConflictRetry,
+} from './task.ts';
+
+type ReleaseContext = Pick<TaskContext, 'application' | 'plan' | 'stable'>;
+
+const MAX_GENERATED_BYTES = 64 * 1024 * 1024;
+
+export const describeMissingChartOrManifests = ({ plan }: Pick<TaskContext, 'plan'>): string =>
+  `This job does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the job that started the rollout`;
+
+/**
+ * Returns the Helm client if this workflow job's `helm` input names the planned Helm release. Returns null otherwise,
+ * so that no other job runs Helm for it.
+ */
+export const findHelmClientForPlannedRelease = ({ application, stable, plan }: ReleaseContext): HelmClient | null => {
+  const helm = application.getHelmClient(stable.namespace);
+  return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
+};
+
+/**
+ * Loads this workflow job's chart or manifests. Returns null if they are not the same as those from which the release
+ * was planned.
+ */
+export const loadChartOrManifestsMatchingPlan = async ({
+  application,
+  plan,
+  stable,
+}: ReleaseContext): Promise<ReleaseSource | null> => {
+  const source = await application.loadSource(stable.namespace, plan.helm?.revision === 0);
+  return source.ok && hasSameReleaseDigest(source.value, plan.digest) ? source.value : null;
+};
+
+/**
+ * Builds the reference to the Secret in which a rollout stores its chart's generated values, such as random passwords.
+ * A later workflow job reads them when it continues the rollout.
+ */
+export const buildGeneratedValuesSecretRef = ({ stable, rolloutId }: TaskContext): ObjectRef =>
+  createObjectRef(
+    SECRET,
+    stable.namespace,
+    truncateNameWithHash(`${stable.name}-canary-generated-${rolloutId.slice(0, 8).toLowerCase()}`, 253),
+  );
+
+export const shouldSaveGeneratedValues = ({ plan, rollout }: TaskContext): boolean =>
+  rollout !== null && plan.helm?.hasGenerated === true;
+
+const parseGeneratedValuesSecret = (secret: KubeObject): readonly GeneratedDocument[] | null => {
+  try {
+    const gzipped = Buffer.from(asString(asRecord(secret['data'])['documents']) ?? '', 'base64');
+    const text = gunzipSync(gzipped, { maxOutputLength: MAX_GENERATED_BYTES }).toString();
+    return generatedDocumentsSchema.parse(parseJson(text));
+  } catch {
+    return null;
+  }
+};
+
+/**
+ * Saves the chart's generated values, such as random passwords, in a Secret. If this workflow job took over the rollout
+ * before that Secret was created, it renders the chart again to find those values.
+ */
+export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
+  const { application, stable, rolloutId } = context;
+  const ref = buildGeneratedValuesSecretRef(context);
+  const createGeneratedValuesSecret = (): Promise<TaskResult> =>
+    writeWithConflictRetry(context, ref, async (live) => {
+      if (live !== null) return null;
+      const helm = findHelmClientForPlannedRelease(context);
+      let source = await loadChartOrManifestsMatchingPlan(context);
+      if (source === null || helm === null)
+        return createTaskFailure('release-incomplete', describeMissingChartOrManifests(context));
+      if (source.chart?.generated.length === 0) {
+        const renderResult = await application.renderForPlan(helm, stable.namespace, false);
+        if (renderResult.ok) source = renderResult.value;
+      }
+      const documents = gzipSync(JSON.stringify(source.chart?.generated ?? [])).toString('base64');
+      const metadata = {
+        name: ref.name,
+        namespace: ref.namespace,
+        labels: { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE },
+        annotations: { [CREATED_BY_ANNOTATION]: rolloutId },
+      };
+      return buildCreateObjectRequest(ref, { apiVersion: 'v1', kind: 'Secret', metadata, data: { documents } });
+    });
+  return { key: 'save-generated', run: createGeneratedValuesSecret };
+};
+
+/** Loads the planned chart or manifests, with the values that the chart generated when the rollout started. */
+export const loadReleaseSource = async (context: TaskContext): Promise<TaskInput<ReleaseSource>> => {
+  let source = await loadChartOrManifestsMatchingPlan(context);
+  if (source === null)
+    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+
+  if (shouldSaveGeneratedValues(context)) {
+    const ref = buildGeneratedValuesSecretRef(context);
+    const secret = await readLiveObject(context, ref);
+    if (!secret.ok) return secret;
+    const lostValuesText = `Secret ${ref.name}, which has the values that the chart generated, was deleted or changed`;
+    const documents = secret.value === null ? null : parseGeneratedValuesSecret(secret.value);
+    if (documents === null) return problem(createTaskFailure('release-incomplete', lostValuesText));
+    const pinnedSource = await context.application.useGenerated(documents);
+    if (!pinnedSource.ok) return problem(createTaskFailure('release-incomplete', lostValuesText));
+    source = pinnedSource.value;
+  }
+  return ok(context.plan.helm?.guardsHooks ? withHooksAsMigrations(source) : source);
+};
+
+/** Corrects a revision for the cluster as it is now. `entries` has what the revision's successor replaced. */
+export const correctRevision = async (
+  context: TaskContext,
+  helm: HelmClient,
+  revision: number,
+  installed: readonly KubeObject[],
+  entries: readonly ReplacedObject[],
+): Promise<TaskInput<readonly KubeObject[]>> => {
+  const { application, stable } = context;
+  const target = await application.readRevision(helm, revision);
+  const rollback = { application, namespace: stable.namespace, release: helm.command.release, revision };
+  const objects = target.ok
+    ? await correctRevisionObjects({ ...rollback, objects: target.value.objects, installed, entries })
+    : target;
+  return toTaskInput(objects);
+};
+
+const toTaskInput = <Value>(result: ResultOrFindings<Value>): TaskInput<Value> => {
+  if (result.ok) return result;
+  const { code = 'cluster-unreachable', message = '' } = result.problem[0] ?? {};
+  return problem(
+    code === 'cluster-unreachable' ? { kind: 'unreachable', why: message } : createTaskFailure(code, message),
+  );
+};
+
+/** Loads the hooks and the objects of the revision that a rollback restores. */
+const loadCorrectedRevision = async (
+  context: TaskContext,
+  helm: HelmClient,
+  revision: number,
+): Promise<TaskInput<readonly KubeObject[]>> => {
+  const { application, stable, plan } = context;
+  const cachedObjects = application.correctedRevisions.get(revision);
+  if (cachedObjects !== undefined) return ok(cachedObjects);
+  const target = await application.readRevision(helm, revision);
+  const current = await application.readRevision(helm, plan.helm?.installed ?? plan.helm?.revision ?? revision);
+  if (!target.ok || !current.ok)
+    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+  const release = await loadUndoneRelease(context);
+  if (!release.ok) return release;
+  const { entries } = release.value;
+  const objects = await correctRevision(context, helm, revision, current.value.objects, entries);
+  if (!objects.ok) return objects;
+  const rollback = { application, namespace: stable.namespace, target: target.value, current: current.value, entries };
+  const hooks = toTaskInput(await restoreRevisionHooks(rollback));
+  if (!hooks.ok) return hooks;
+  const corrected = [...hooks.value.map(({ object }) => object), ...objects.value];
+  application.correctedRevisions.set(revision, corrected);
+  return ok(corrected);
+};
+
+/** Loads the objects from the release's files or, for a Helm rollback, from the target revision. */
+export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInput<readonly KubeObject[]>> => {
+  const rollbackRevision = context.plan.helm?.rollbackTo;
+  if (rollbackRevision === undefined) {
+    const source = await loadReleaseSource(context);
+    if (!source.ok) return source;
+    return ok([...listConfigHooks(source.value.chart?.hooks), ...listManifestObjects(source.value)]);
+  }
+  const helm = findHelmClientForPlannedRelease(context);
+  if (helm !== null) return loadCorrectedRevision(context, helm, rollbackRevision);
+  return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+};
+
+/** Loads the objects of the Helm revision that ran at planning. The list is empty if there is none. */
+export const loadInstalledObjects = async (
+  context: TaskContext,
+  part: 'objects' | 'configHooks' = 'objects',
+): Promise<readonly KubeObject[]> => {
+  const revision = context.plan.helm?.installed ?? context.plan.helm?.revision ?? 0;
+  const helm = revision === 0 ? null : findHelmClientForPlannedRelease(context);
+  const installed = helm === null ? null : await context.application.readRevision(helm, revision);
+  return installed?.ok ? installed.value[part] : [];
+};
+
+/** Loads one object of the release, with the name and namespace of `ref`. */
+export const loadReleaseObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskInput<KubeObject>> => {
+  const objects = await loadReleaseObjects(context);
+  if (!objects.ok) return objects;
+  const candidates = objects.value.filter(
+    (object) => object.metadata.name || generateObjectName(object, objects.value, context.rolloutId) === ref.name,
+  );
+  const object = findObjectByRef(candidates, ref, context.stable.namespace);
+  if (object === undefined)
+    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+  return ok(withNameAndNamespace(object, ref));
+};
+
+export const findObjectByRef = (
+  objects: readonly KubeObject[],
+  ref: ObjectRef,
+  namespace: string,
+): KubeObject | undefined =>
+  objects.findLast(
+    ({ apiVersion, kind, metadata }) =>
+      apiVersion === ref.apiVersion &&
+      kind === ref.kind &&
+      (metadata.name ? metadata.name === ref.name : ref.name.startsWith(String(asRecord(metadata)['generateName']))) &&
+      (ref.namespace === '' || (metadata.namespace || namespace) === ref.namespace),
+  );

@@ -1,0 +1,183 @@
+// Releases the realistic application with the quick start's inputs. `npm run bench:releases` runs every scenario with
+// ten seeds.
+import { describe, expect, test } from 'vitest';
+import { type AppReleaseResult, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
+import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
+
+/** Returns the part of the summary above the table of steps. */
+const getSummaryAboveSteps = ({ run }: AppReleaseResult): string => run.summary.split('\n|')[0] ?? '';
+
+const buildPresetOverride = (key: string) => ({ inputs: { metrics: `- { preset: auto, ${key} }` } });
+
+describe('a bad release of the realistic application', () => {
+  test.each([
+    ['404-for-all', 2, 'metric-failed', 5],
+    ['istio/403-for-all', 1, 'metric-failed', 5],
+    ['traefik/404-for-30%', 2, 'metric-failed', 50],
+    ['express/hangs-all', 2, 'metric-no-data', 10],
+    ['root-probe/hangs-all', 1, 'metric-no-data', 10],
+    ['traefik/hangs-all', 1, 'metric-failed', 10],
+    ['istio/hangs-50%', 2, 'metric-failed', 10],
+    ['express/hangs-50%', 1, 'metric-failed', 80],
+    ['express/gets-no-user', 1, 'metric-no-data', 10],
+    ['traefik/overloads-errors', 2, 'metric-failed', 50],
+    ['traefik/3x-slower', 1, 'metric-failed', 20],
+    ['bound-500ms/450ms-to-550ms', 2, 'metric-failed', 20],
+    ['grpc-all-refused', 1, 'metric-failed', 5],
+    ['10x-slower-without-buckets', 2, 'metric-failed', 5],
+    ['3x-slower-beside-long-polls', 1, 'metric-failed', 50],
+    ['hangs-50%', 1, 'metric-failed', 20],
+    ['500-for-all-0.05rps', 2, 'metric-no-data', 80],
+  ])('rolls back %s (seed %i) with %s, at %i %% at the latest', async (name, seed, reasonCode, weight) => {
+    const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), seed));
+
+    expect(result).toMatchObject({ status: 'rolled-back', reasonCode });
+    expect(result.weight).toBeLessThanOrEqual(weight);
+  });
+
+  test.each(['route-2%-500-base-2%', 'route-2%-400', 'route-2%-10x-slower'])(
+    'names the failing route when it rolls back %s',
+    async (name) => {
+      const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), 2));
+
+      expect(result).toMatchObject({ status: 'rolled-back', reason: expect.stringContaining('`/checkout`') });
+    },
+  );
+});
+
+describe('a good release of the realistic application', () => {
+  test.each([
+    ['shared-incident-20%', 2],
+    ['express/shared-401-incident', 2],
+    ['express/bot-404-and-bypass-30%', 2],
+    ['istio/2ms-to-8ms', 2],
+    ['traefik/95ms-to-110ms', 1],
+    ['bound-500ms/3x-slower-below-it', 2],
+    ['traefik/cold-90s', 1],
+    ['cold-first-10-requests', 2],
+    ['express/probe-503-while-starting', 1],
+    ['express/equal-0.2rps', 2],
+    ['traefik/equal-0.2rps', 1],
+    ['new-slow-route', 2],
+    ['other-buckets', 2],
+    ['fixes-a-fast-failing-route', 2],
+    ['turns-500-into-400', 1],
+    ['equal-without-buckets', 1],
+    ['equal-few-sticky-clients', 1],
+  ])('promotes the healthy scenario %s (seed %i)', async (name, seed) => {
+    expect(parseResultWithLastWeight(await runAppScenario(getScenario(name), seed))).toMatchObject({
+      status: 'promoted',
+    });
+  });
+});
+
+describe('preset keys that turn a signal off', () => {
+  test.each([
+    ['client-errors: false', 'traefik/403-for-all', {}],
+    ['unanswered: false', 'express/hangs-50%', {}],
+    ['exclude-probes: false', 'express/no-users', { weights: '50' }],
+  ])('the preset key %s lets %s be promoted', async (key, name, overrides) => {
+    const scenario = getScenario(name, { inputs: { ...buildPresetOverride(key).inputs, ...overrides } });
+
+    expect(parseResultWithLastWeight(await runAppScenario(scenario, 1))).toMatchObject({ status: 'promoted' });
+  });
+
+  test('`overload: false` lets an overloaded canary pass every step', async () => {
+    const { steps } = parseResultWithLastWeight(
+      await runAppScenario(getScenario('traefik/overloads-errors', buildPresetOverride('overload: false')), 1),
+    );
+
+    expect(steps.map((step: { verdict: string }) => step.verdict)).toEqual(Array(5).fill('passed'));
+  });
+
+  test('`per-route: false` leaves a failing route to the overall error rate, which fails more requests', async () => {
+    const name = 'route-2%-500-base-2%';
+    const [withPerRoute, withoutPerRoute] = [
+      await runAppScenario(getScenario(name), 2),
+      await runAppScenario(getScenario(name, buildPresetOverride('per-route: false')), 2),
+    ];
+
+    expect(withoutPerRoute.harmed).toBeGreaterThan(withPerRoute.harmed);
+    expect(parseResultWithLastWeight(withoutPerRoute).reason).not.toContain('/checkout');
+  });
+});
+
+describe('an application without users', () => {
+  const staging = getScenario('express/no-users');
+
+  test('without users, `plan` predicts a rollback, and the run suggests `on-no-data: ignore`', () =>
+    runWithRealisticApp(staging, 2, async ({ release }) => {
+      const [plan, run] = [await release({ command: 'plan' }), await release()];
+
+      expect(plan.run.summary.split('\n')[0]).toContain('would be rolled back');
+      expect(parseResultWithLastWeight(run)).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-no-data' });
+      expect(getSummaryAboveSteps(run)).toContain('`on-no-data: ignore`');
+    }));
+
+  test('`on-no-data: ignore` promotes, and does not claim an analysis', async () => {
+    const outcome = await runAppScenario({ ...staging, ...buildPresetOverride('on-no-data: ignore') }, 2);
+
+    expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
+    expect(outcome.run.summary.split('\n')[0]).toContain('not analysed');
+    expect(getSummaryAboveSteps(outcome)).not.toContain('sure');
+  });
+});
+
+test('an explicit `min-requests` applies to every step', async () => {
+  const result = parseResultWithLastWeight(
+    await runAppScenario(getScenario('traefik/equal-0.2rps', { inputs: { 'min-requests': '20' } }), 1),
+  );
+
+  expect(result).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-no-data', weight: 5 });
+});
+
+test("saves a preset's per-route counts, so that the job that resumes the rollout rolls back on them", () =>
+  runWithRealisticApp(getScenario('pods/404-for-30%'), 1, async ({ release }) => {
+    const paused = await release({ until: '5' });
+    const resumed = parseResultWithLastWeight(
+      await release({ command: 'resume', image: '', weights: '', interval: '', metrics: '' }),
+    );
+
+    expect(parseResultWithLastWeight(paused).status).toBe('paused');
+    expect(resumed).toMatchObject({ status: 'rolled-back', reasonCode: 'metric-failed' });
+    const [, analysedRequests] = /canary \S+ \(\d+\/(\d+)\)/.exec(resumed.reason) ?? [];
+    let requestsSinceResume = 0;
+    for (const { metrics } of resumed.steps.slice(1)) requestsSinceResume += metrics[0].requests.canary;
+    expect(Number(analysedRequests)).toBeGreaterThan(requestsSinceResume);
+  }));
+
+describe('the harm in the report', () => {
+  test.each(['pods', 'express', 'traefik'] as const)(
+    "reports only this rollout's failed requests as harm, with the %s exporter",
+    (exporter) =>
+      runWithRealisticApp(getScenario('500-for-all', { exporter, rps: 20 }), 1, async ({ release }) => {
+        for (const outcome of [await release(), await release()]) {
+          const { harm } = parseResultWithLastWeight(outcome);
+
+          expect(outcome.harmed).toBeGreaterThan(0);
+          expect(harm).toMatchObject({ canaryRequests: outcome.harmed, canaryFailures: outcome.harmed });
+          // Without a route label, the action must guess that the app counts its scrapes, so the total is in doubt.
+          if (exporter !== 'express') expect(harm.isLowerBound).toBeUndefined();
+        }
+      }),
+  );
+
+  test('reports the harm of a hang as a lower bound, with an estimate of unanswered requests', async () => {
+    const outcome = await runAppScenario(getScenario('hangs-all'), 1);
+    const { harm } = parseResultWithLastWeight(outcome);
+
+    expect(harm).toMatchObject({ canaryFailures: 0, isLowerBound: true });
+    expect(harm.canaryUnanswered / outcome.harmed).toBeGreaterThan(0.8);
+    expect(harm.canaryUnanswered / outcome.harmed).toBeLessThan(1.25);
+  });
+});
+
+describe('anomalies that request counts cannot decide', () => {
+  test.each([
+    ['200-fast-and-empty', /much faster/],
+    ['retry-storm-sticks', /single client/],
+    ['renamed-metrics', /renamed/],
+  ])('the summary points out the anomaly in %s', async (name, remark) => {
+    expect(getSummaryAboveSteps(await runAppScenario(getScenario(name), 2))).toMatch(remark);
+  });
+});

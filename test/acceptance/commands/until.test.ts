@@ -1,0 +1,210 @@
+import { describe, expect, test } from 'vitest';
+import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import {
+  CHECKOUT_LOCK_NAME,
+  deployToStable,
+  expectPausedAtWeight,
+  expectStatus,
+  listRecentVersions,
+  readRouteWeights,
+  readSavedState,
+  readShopStableImage,
+  runCommandJob,
+} from '../harness/rollout-control.ts';
+import type { Shop } from '../harness/shop.ts';
+import { cloneSpec, expectCleanedUp, GOOD_IMAGE, inShop, STABLE_IMAGE } from '../harness/shop.ts';
+
+const UNTIL_20_INPUTS = { weights: '20, 60', until: '20' } as const;
+const UNTIL_PROMOTION_INPUTS = { until: 'promotion' } as const;
+
+/** Resets the route to the chart's version, as `helm upgrade` does. */
+const resetRoute = (shop: Shop, spec: unknown): void =>
+  shop.cluster.apply([{ ...shop.object('HTTPRoute', 'checkout'), spec } as object]);
+
+const expectNoLostRequests = (shop: Shop): void => expect(shop.traffic.report().lostBy).toEqual({});
+
+describe.concurrent('`until` with a weight', () => {
+  test(
+    '`until: 20` ends the job as paused, and a later job resumes and promotes the rollout',
+    inShop({ rps: 100, post: true }, async (shop) => {
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      const release = await shop.release({ ...UNTIL_20_INPUTS, metrics: ERRORS_METRIC, interval: '2s' });
+      expectPausedAtWeight(shop, release, 20);
+      expect(release.outputs['steps-completed']).toBe('1');
+      expect(release.summary).toMatch(/canary is not being analysed/);
+      const resume = await runCommandJob(shop, 'resume');
+
+      expectStatus(resume, 'promoted', 'completed', 0);
+      expect(resume.result.steps.map(({ weight, verdict }) => [weight, verdict])).toEqual([
+        [20, 'passed'],
+        [60, 'passed'],
+      ]);
+      expect(resume.result.rollout?.id).toBe(release.result.rollout?.id);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    'a later job aborts a rollout that is paused at a weight',
+    inShop({ rps: 20 }, async (shop) => {
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
+      const abort = await runCommandJob(shop, 'abort');
+
+      expectStatus(abort, 'aborted', 'aborted-by-user', 1);
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    'running the same release again resumes a paused rollout past its `until`',
+    inShop({ rps: 20 }, async (shop) => {
+      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
+      const secondRun = await shop.release(UNTIL_20_INPUTS);
+
+      expectStatus(secondRun, 'promoted', 'completed', 0);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    '`resume` with a later `until` pauses again at that weight',
+    inShop({ rps: 20 }, async (shop) => {
+      expectPausedAtWeight(shop, await shop.release(UNTIL_20_INPUTS), 20);
+      const resumeTo60 = await runCommandJob(shop, 'resume', { until: '60' });
+      expectPausedAtWeight(shop, resumeTo60, 60);
+      const last = await runCommandJob(shop, 'resume');
+
+      expectStatus(last, 'promoted', 'completed', 0);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    'a paused rollout rejects `pause`, and `resume` without its metrics provider, and stays paused',
+    inShop({ rps: 100 }, async (shop) => {
+      expectPausedAtWeight(
+        shop,
+        await shop.release({ ...UNTIL_20_INPUTS, metrics: ERRORS_METRIC, interval: '2s' }),
+        20,
+      );
+      const pause = await runCommandJob(shop, 'pause');
+      const resumeWithoutMetrics = await runCommandJob(shop, 'resume', { prometheus: '' });
+
+      expectStatus(pause, 'rejected', 'command-refused', 1);
+      expect(pause.outputs['reason']).toMatch(/already paused/);
+      expectStatus(resumeWithoutMetrics, 'rejected', 'command-refused', 1);
+      expect(resumeWithoutMetrics.outputs['reason']).toMatch(/`prometheus`/);
+      expect([readRouteWeights(shop), readSavedState(shop)?.phase]).toEqual([[80, 20], 'left']);
+    }),
+  );
+});
+
+describe.concurrent('`until: promotion`', () => {
+  test(
+    '`until: promotion` pauses with all traffic on the canary, and `resume` finishes after the deploy step',
+    inShop({ rps: 20, post: true }, async (shop) => {
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      const release = await shop.release(UNTIL_PROMOTION_INPUTS);
+      expectPausedAtWeight(shop, release, 100);
+      await shop.until('all traffic on the canary', () => listRecentVersions(shop).join() === '1.4.2');
+      expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
+      await deployToStable(shop, GOOD_IMAGE);
+      const resume = await runCommandJob(shop, 'resume');
+
+      expectStatus(resume, 'promoted', 'completed', 0);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    '`resume` accepts a route that the deploy step has already reset',
+    inShop({ rps: 20 }, async (shop) => {
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      await deployToStable(shop, GOOD_IMAGE);
+      resetRoute(shop, before);
+      const resume = await runCommandJob(shop, 'resume');
+
+      expectStatus(resume, 'promoted', 'completed', 0);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    '`resume` halts if the deploy step does not come within `ready-timeout`, and a later `resume` finishes',
+    inShop({ rps: 20 }, async (shop) => {
+      expectPausedAtWeight(shop, await shop.release({ ...UNTIL_PROMOTION_INPUTS, 'ready-timeout': '3s' }), 100);
+      const resume = await runCommandJob(shop, 'resume');
+      expectStatus(resume, 'halted', 'stable-not-updated', 1);
+      expect([readRouteWeights(shop), listRecentVersions(shop), readShopStableImage(shop)]).toEqual([
+        [0, 100],
+        ['1.4.2'],
+        STABLE_IMAGE,
+      ]);
+      expect(resume.summary).toContain('**What to do.**');
+      await deployToStable(shop, GOOD_IMAGE);
+      const secondResume = await runCommandJob(shop, 'resume');
+
+      expectStatus(secondResume, 'promoted', 'completed', 0);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    '`promote` updates stable itself after `until: promotion`, without a deploy step',
+    inShop({ rps: 20 }, async (shop) => {
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      const promote = await runCommandJob(shop, 'promote');
+
+      expectStatus(promote, 'promoted', 'completed', 0);
+      expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    '`abort` after `until: promotion` returns all traffic to the old version',
+    inShop({ rps: 20 }, async (shop) => {
+      const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      const abort = await runCommandJob(shop, 'abort');
+
+      expectStatus(abort, 'aborted', 'aborted-by-user', 1);
+      expect(abort.outputs['final-weight']).toBe('0');
+      expect([readShopStableImage(shop), listRecentVersions(shop)]).toEqual([STABLE_IMAGE, ['1.4.1']]);
+      expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      expectNoLostRequests(shop);
+      await expectCleanedUp(shop);
+    }),
+  );
+
+  test(
+    '`abort` halts and keeps the canary serving if the deploy step installed another image',
+    inShop({ rps: 20 }, async (shop) => {
+      expectPausedAtWeight(shop, await shop.release(UNTIL_PROMOTION_INPUTS), 100);
+      await deployToStable(shop, 'registry.example/checkout:1.6.0');
+      const abort = await runCommandJob(shop, 'abort');
+
+      expectStatus(abort, 'halted', 'stable-not-updated', 1);
+      expect([readRouteWeights(shop), listRecentVersions(shop)]).toEqual([[0, 100], ['1.4.2']]);
+      expect(shop.object('ConfigMap', CHECKOUT_LOCK_NAME)).toBeDefined();
+      expectNoLostRequests(shop);
+    }),
+  );
+});

@@ -1,0 +1,128 @@
+// Tests the current version against the cluster state that whole releases by released versions left behind.
+import { expect, test } from 'vitest';
+import { readReleasedSnapshot, restoreReleasedSnapshot } from '../../../released/snapshot.ts';
+import { installApplication, type ReleaseMethod, type WholeApp } from '../../../sandbox/application.ts';
+import { getImageTag } from '../../../sandbox/cluster/behaviour.ts';
+import { buildShopObjects } from '../../../sandbox/shop.ts';
+import { GROUP_SERVICES } from '../../harness/group-shop.ts';
+import { expectStatus } from '../../harness/rollout-control.ts';
+import { GOOD_IMAGE, inShop, openShop, type Shop } from '../../harness/shop.ts';
+import {
+  expectWholeReleaseCleanedUp,
+  getFirstContainerImage,
+  readSettingsVersion,
+} from '../../harness/whole-release-shop.ts';
+
+/** Writes the release's files by installing the application in a second, temporary shop. */
+const writeApplicationFiles = async (via: ReleaseMethod): Promise<WholeApp> => {
+  const scratchShop = await openShop({ objects: [] });
+  const app = installApplication(scratchShop.cluster, via, buildShopObjects());
+  await scratchShop.stop();
+  return app;
+};
+
+const inRestoredShop = (version: string, name: string, body: (shop: Shop) => Promise<void>) =>
+  inShop({ objects: [] }, async (shop) => {
+    await restoreReleasedSnapshot(shop, readReleasedSnapshot(version, name));
+    await shop.ready('shop', /^(?:group|pruned)/.test(name) ? 'web' : 'checkout');
+    await body(shop);
+  })();
+
+const readVersions = (shop: Shop): readonly string[] => [
+  ...['checkout', 'worker'].map((name) => getImageTag(getFirstContainerImage(shop.object('Deployment', name)))),
+  readSettingsVersion(shop),
+];
+
+const VERSIONS = ['bbafa646', 'db1b7385'];
+const ROLLBACK = { command: 'rollback', image: '' };
+
+test.each(VERSIONS)('resumes, promotes and rolls back an `apply` release that version %s paused', async (version) => {
+  const app = await writeApplicationFiles('apply');
+  await inRestoredShop(version, 'apply-paused-at-20', async (shop) => {
+    await shop.ready('shop', 'checkout-canary');
+
+    expectStatus(
+      await shop.release({ ...app.inputs(GOOD_IMAGE), command: 'resume' }, app.run),
+      'promoted',
+      'completed',
+      0,
+    );
+    expect(readVersions(shop)).toEqual(['1.4.2', '1.4.2', '1.4.2']);
+    expectWholeReleaseCleanedUp(shop);
+
+    expectStatus(await shop.release(ROLLBACK), 'promoted', 'completed', 0);
+    expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
+  }).finally(app.close);
+});
+
+test.each(VERSIONS)('rolls back a `followers` release of version %s from its `previous` annotations', (version) =>
+  inRestoredShop(version, 'followers-promoted', async (shop) => {
+    expect(shop.object('Deployment', 'checkout').metadata.annotations).toHaveProperty([
+      'canary-rollout.github.io/last-release',
+    ]);
+
+    expectStatus(await shop.release(ROLLBACK), 'promoted', 'completed', 0);
+    expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
+  }),
+);
+
+test.each(VERSIONS)(
+  'rolls back an `apply` release of version %s, and fails for the Secret that it did not record',
+  (version) =>
+    inRestoredShop(version, 'apply-promoted', async (shop) => {
+      for (let run = 0; run < 2; run += 1) {
+        const rollback = await shop.release(ROLLBACK);
+
+        expectStatus(rollback, 'halted', 'release-incomplete', 1);
+        expect(rollback.result.reason).toContain('Secret mail');
+        expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
+      }
+    }),
+);
+
+test('resumes a rollback that version db1b7385 paused', () =>
+  inRestoredShop('db1b7385', 'apply-rollback-paused-at-20', async (shop) => {
+    await shop.ready('shop', 'checkout-canary');
+
+    expectStatus(await shop.release({ command: 'resume', image: '' }), 'promoted', 'completed', 0);
+    expect(readVersions(shop)).toEqual(['1.4.1', '1.4.1', '1.4.1']);
+  }));
+
+const GROUP = { deployment: 'web, api, admin', route: '', image: '' };
+const readGroupVersions = (shop: Shop): readonly string[] => [
+  ...[...GROUP_SERVICES, 'worker'].map((name) => getImageTag(getFirstContainerImage(shop.object('Deployment', name)))),
+  (shop.object('ConfigMap', 'settings')['data'] as { MODE: string }).MODE,
+];
+
+test('rolls back several services that version db1b7385 released, and adds to its history', () =>
+  inRestoredShop('db1b7385', 'group-promoted', async (shop) => {
+    const readHistory = () => Object.values(shop.object('ConfigMap', 'canary-history-web')['data'] as object).join();
+    const [earlierId] = readHistory().match(/(?<="rolloutId":")\w+|(?<="id":")\w+/) ?? [];
+
+    const rollback = await shop.release({ ...ROLLBACK, ...GROUP });
+
+    expectStatus(rollback, 'promoted', 'completed', 0);
+    expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
+    expect(readHistory()).toContain(earlierId);
+    expect(readHistory()).toContain(rollback.result.rollout?.id);
+  }));
+
+test('aborts a rollout of several services that version db1b7385 paused', () =>
+  inRestoredShop('db1b7385', 'group-paused-at-20', async (shop) => {
+    await shop.ready('shop', 'web-canary');
+
+    expectStatus(await shop.release({ ...GROUP, command: 'abort' }), 'aborted', 'aborted-by-user', 1);
+    expect(readGroupVersions(shop)).toEqual(['1', '1', '1', '1', '1']);
+    expectWholeReleaseCleanedUp(shop, []);
+  }));
+
+test('does not route to a Service that version db1b7385 pruned, and fails', () =>
+  inRestoredShop('db1b7385', 'pruned-service', async (shop) => {
+    const rollback = await shop.release({ ...ROLLBACK, deployment: 'web', route: '' });
+
+    expectStatus(rollback, 'halted', 'release-incomplete', 1);
+    expect(rollback.result.reason).toContain('HTTPRoute search');
+    expect(getImageTag(getFirstContainerImage(shop.object('Deployment', 'web')))).toBe('1');
+    expect(JSON.stringify(shop.object('HTTPRoute', 'search').spec)).toContain('finder');
+    expect(shop.object('Deployment', 'finder').metadata.deletionTimestamp).toBeUndefined();
+  }));

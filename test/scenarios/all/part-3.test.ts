@@ -1,0 +1,3 @@
+import { registerScenarioPart } from '../run-scenarios.ts';
+
+registerScenarioPart(3);

@@ -1,3 +1,0 @@
-import { registerScenarioPart } from './run-scenarios.ts';
-
-registerScenarioPart(0);

@@ -1,0 +1,283 @@
+// The expected values are kubectl's. The `manifests` end-to-end suite compares generated files with the real one.
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { estimateMaxAliasExpansion } from '../../../../../src/base/kube/manifests/alias-bound.ts';
+import {
+  type ManifestParseError,
+  type ReadOptions,
+  readManifestDocuments,
+} from '../../../../../src/base/kube/manifests/read.ts';
+
+const readManifestValues = (text: string, options?: ReadOptions): readonly unknown[] =>
+  [...readManifestDocuments(text, options)]
+    .map((document) => (document.ok ? document.value.value : document.problem))
+    .filter((value) => value !== null);
+
+const findParseError = (text: string, options?: ReadOptions): ManifestParseError | undefined =>
+  [...readManifestDocuments(text, options)].flatMap((document) => (document.ok ? [] : [document.problem]))[0];
+
+describe('YAML scalars in manifests', () => {
+  test.each([
+    '.',
+    'e2',
+    'E10',
+    'e123456',
+    '12e4567',
+    '1:30',
+    '2026-01-01',
+    '0o8',
+    '0x',
+    '._5',
+    '_1',
+    'yEs',
+    '=',
+    '<<',
+    'NaN',
+  ])('reads the YAML scalar %s as a string', (text) => expect(readManifestValues(`a: ${text}`)).toEqual([{ a: text }]));
+
+  test.each<[string, unknown]>([
+    ['0644', 420],
+    ['0o644', 420],
+    ['08', 8],
+    ['0X1f', 31],
+    ['-0b11', -3],
+    ['1_000', 1000],
+    ['1e3', 1000],
+    ['1234e56', 1.234e59],
+    ['.5', 0.5],
+    ['-0.0', 0],
+    ['10000000000000000', 1e16],
+    ['18446744073709551615', 2 ** 64],
+    ['y', true],
+    ['Off', false],
+    ['~', null],
+    ['"yes"', 'yes'],
+    ['!!str 1', '1'],
+    ['!!int "7"', 7],
+    ['!vault 12', '12'],
+    ['!!binary aGk=', 'hi'],
+    ['!!binary 4oI=', '\uFFFD\uFFFD'],
+    [String.raw`"it\'s"`, "it's"],
+  ])('reads the YAML scalar %s as %j', (text, value) =>
+    expect(readManifestValues(`a: ${text}`)).toEqual([{ a: value }]),
+  );
+
+  test('resolves YAML keys such as `on` and `0x10` before it converts them to strings', () => {
+    expect(
+      readManifestValues('on: a\n0x10: b\n1.10: c\n1e6: d\n__proto__: e').map((value) =>
+        Object.entries(value as object),
+      ),
+    ).toEqual([
+      [
+        ['16', 'b'],
+        ['true', 'a'],
+        ['1.1', 'c'],
+        ['1e+06', 'd'],
+        ['__proto__', 'e'],
+      ],
+    ]);
+  });
+
+  test('rejects an integer that would lose precision, except as a bound in a CRD schema', () => {
+    expect(findParseError('a: 1\nid: 9007199254740993')).toMatchObject({ kind: 'unsupported', line: 2, column: 5 });
+    expect(findParseError('{"id": 9007199254740993}')).toMatchObject({ kind: 'unsupported' });
+    expect(readManifestValues('maximum: 9223372036854775807')).toEqual([{ maximum: 2 ** 63 }]);
+  });
+});
+
+describe('YAML syntax in manifests', () => {
+  test.each<[string, string, unknown]>([
+    ['a `|` in the column of its key', 'a:\n  |-\n    x', 'x'],
+    ['an empty `|` before the next key', 'a:\n  |-\n  a: 1', 1],
+    ['a list that closes in the first column', 'a: [\n  1,\n  2\n]', [1, 2]],
+    ['a map whose keys are not indented', 'a: {\n"x": 1\n}', { x: 1 }],
+    ['a double-quoted value that continues in the first column', 'a: "one\ntwo"', 'one two'],
+    ['a single-quoted value that continues in the column of its key', "a: 'one\n  two'", 'one two'],
+    ['a comment right after a quote', 'a: "x"#note', 'x'],
+    ['a dash in a list', 'a: [cat, -, x, -]', ['cat', '-', 'x', '-']],
+    ['a block scalar at the end of a file without a newline', 'a: |\n    x', 'x\n'],
+    ['a folded scalar with indented and empty lines', 'a: >+\n    x\n    y\n\n     z\n\n', 'x y\n\n z\n\n'],
+    ['a last line of spaces below an indentation indicator', 'a: |1\n     x\n    ', '  x\n \n'],
+    ['a repeated key', 'a: 1\n  a: 2', 2],
+    [
+      'a merge, which overrides earlier keys only',
+      'a: {b: 1, <<: [{b: 2, c: 2}, {b: 3, c: 3, d: 3}], d: 4}',
+      { b: 2, c: 2, d: 4 },
+    ],
+    ['a quoted `<<`, which is not a merge', 'a: {"<<": {b: 1}}', { '<<': { b: 1 } }],
+    ['an anchor name that is used twice', 'a: [&x 1, &y [*x], &x 2, *y, *x]', [1, [1], 2, [1], 2]],
+  ])('parses a manifest as kubectl does: %s', (_name, field, value) =>
+    expect(readManifestValues(`spec:\n  ${field}`)).toEqual([{ spec: { a: value } }]),
+  );
+
+  test.each([
+    ['separators with comments', '---\n# nothing\n--- # next\na: 1\n...\n---\na: 2\n---'],
+    ['files with a byte order mark, joined by cat', '\uFEFFa: 1\n---\n\uFEFFa: 2\n'],
+    ['CRLF line ends', 'a: 1\r\n---\r\na: 2\r\n'],
+    ['CR line ends', '# note\ra: 1\r\n---\na: 2'],
+    ['JSON objects in a row', '{"a":1}{\n\t"a": 2\n}\n'],
+    ['JSON, and then YAML', '{"a":1}\n---\na: 2'],
+    ['a version directive', '%YAML 1.1\n---\na: 1\n--- {a: 2}'],
+  ])('splits a manifest file into documents: %s', (_name, text) =>
+    expect(readManifestValues(text)).toEqual([{ a: 1 }, { a: 2 }]),
+  );
+
+  test.each([
+    ['a colon that ends a value in a list', 'b: [http:]', 'invalid'],
+    ['a question mark that starts a value in a list', 'b: [?x]', 'invalid'],
+    ['an empty line after an escaped line break', 'b: "x\\\n\n  y"', 'invalid'],
+    ['a Unicode line separator', 'b: 1 #\u2028c: 2', 'invalid'],
+    ['a password that looks like an anchor', 'b: &x$y', 'invalid'],
+    ['infinity', 'b: .inf', 'invalid'],
+    ['a null key', '~: 1', 'invalid'],
+    ['a merge of a scalar', '<<: 1', 'invalid'],
+    ['an alias within its own anchor', 'b: &b [*b]', 'invalid'],
+    ['text that is glued to a separator', '---b: 1', 'invalid'],
+    ['keys that kubectl would choose between at random', 'b: {1: x, "1": y}', 'unsupported'],
+  ])('rejects a manifest with %s', (_name, line, kind) =>
+    expect(findParseError(`a: 0\n---\na: 1\n${line}`)).toMatchObject({ kind, line: 4 }),
+  );
+
+  test('rejects YAML whose explicit key has its value in the wrong column', () => {
+    expect(findParseError('a:\n  ? b\n    : "c"')).toMatchObject({ kind: 'invalid', line: 3 });
+  });
+
+  test.each(['a: 1\n...\na: 2', 'a: 1\r---\ra: 2'])(
+    'rejects the second document of %j, which kubectl would ignore',
+    (text) => {
+      expect(findParseError(text)).toMatchObject({ kind: 'unsupported' });
+    },
+  );
+
+  test('locates keys and values in the file, also after rewritten tokens', () => {
+    const [, document] = readManifestDocuments('a: 1\r\n---\r\na: |\r\n  x\r\nb: ["\\\'",\r\n-, z]\r\nc:\r\n  d: 1');
+    if (document?.ok !== true) throw new Error('the second document is not read');
+    const { locate } = document.value;
+
+    expect([locate(['b', 2]), locate(['c'], 'key'), locate(['c', 'missing'])]).toEqual([
+      { line: 6, column: 4 },
+      { line: 7, column: 1 },
+      { line: 8, column: 3 },
+    ]);
+  });
+});
+
+describe('YAML alias and nesting limits', () => {
+  const repeatAlias = (value: string, count: number): string => `a: &a ${value}\nb: [${Array(count).fill('*a')}]\n`;
+
+  test('rejects a manifest with 9,000 aliases of a long string', () => {
+    expect(findParseError(repeatAlias('x'.repeat(50_000), 9_000))).toMatchObject({ kind: 'unsupported', line: 2 });
+  });
+
+  test('accepts a manifest with 20,000 aliases of a short value', () => {
+    expect(readManifestValues(repeatAlias('x', 20_000))).toEqual([{ a: 'x', b: Array(20_000).fill('x') }]);
+  });
+
+  test('applies the alias size limit to all documents of a file together', () => {
+    const document = repeatAlias('x'.repeat(1_000), 6);
+
+    expect(findParseError(document, { maxBytes: 10_000 })).toBeUndefined();
+    expect(findParseError(`${document}---\n${document}`, { maxBytes: 10_000 })).toMatchObject({
+      kind: 'unsupported',
+      line: 5,
+    });
+  });
+
+  test.each([
+    ['lists', (alias: string) => `[${Array(9).fill(alias)}]`],
+    ['merges', (alias: string) => `{<<: [${Array(9).fill(alias)}]}`],
+  ])('rejects YAML aliases that multiply through nested %s', (_name, wrap) => {
+    const levels = Array.from({ length: 12 }, (_, level) => `k${level + 1}: &a${level + 1} ${wrap(`*a${level}`)}`);
+
+    expect(findParseError(['k0: &a0 {}', ...levels].join('\n'))).toMatchObject({ kind: 'unsupported' });
+  });
+
+  test.each([
+    ['brackets', `a: ${'['.repeat(20_000)}`],
+    ['lists', `${'- '.repeat(20_000)}a\nb`],
+    ['JSON', `{"a":${'['.repeat(20_000)}${']'.repeat(20_000)}}`],
+  ])('rejects a manifest with 20,000 nested levels of %s', (_name, text) =>
+    expect(findParseError(text)).toMatchObject({ kind: 'unsupported' }),
+  );
+});
+
+describe('properties of the manifest parser', () => {
+  const anyKey = fc.stringMatching(/^k[a-z.]{0,5}$/);
+  const anyText = fc
+    .array(fc.constantFrom(...'ab01.e-:#"\'\\[]{},&*!|> \né🚀'), { maxLength: 12 })
+    .map((characters) => characters.join(''));
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 },
+      anyText,
+      fc.integer(),
+      fc.boolean(),
+      fc.array(tie('value'), { maxLength: 3 }),
+      fc.dictionary(anyKey, tie('value'), { maxKeys: 3 }),
+    ),
+  }));
+
+  test('a value survives JSON and quoted YAML, in block and flow style', () => {
+    const anyStyle = fc.constantFrom('block', 'flow');
+    fc.assert(
+      fc.property(value, anyStyle, (spec, collectionStyle) => {
+        const yaml = stringify(
+          { spec },
+          { collectionStyle, defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0, doubleQuotedAsJSON: true },
+        );
+
+        expect(readManifestValues(`${JSON.stringify({ spec })}\n---\n${yaml}`)).toEqual([{ spec }, { spec }]);
+      }),
+      { numRuns: 500 },
+    );
+  });
+
+  const SECRET = 'hunter2';
+  const pieces = [
+    ...' \n\t\r:-#,?"\'\\[]{}|>&*!%@\uFEFF\u0018',
+    ': ',
+    '- ',
+    '\n  ',
+    '\n---\n',
+    '...',
+    '<<: ',
+    '!!int ',
+    '&a ',
+    '*a',
+    SECRET,
+    SECRET,
+  ];
+  const anyNoise = fc.array(fc.constantFrom(...pieces), { maxLength: 25, size: 'max' }).map((parts) => parts.join(''));
+
+  test("a parse error has a line inside the text, and never quotes the manifest's content", () => {
+    fc.assert(
+      fc.property(anyNoise, (input) => {
+        const { message = '', line = 1 } = findParseError(input) ?? {};
+
+        expect(message).not.toContain(SECRET.slice(1));
+        expect(line).toBeLessThanOrEqual(input.split(/\r\n|[\r\n]/).length);
+      }),
+      { numRuns: 3_000 },
+    );
+  });
+
+  test('estimateMaxAliasExpansion never underestimates how far aliases expand', () => {
+    const anyAnchorEntry = fc.tuple(
+      fc.constantFrom('a', 'b', 'c'),
+      fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 4 }),
+    );
+    fc.assert(
+      fc.property(fc.array(anyAnchorEntry, { maxLength: 6 }), (entries) => {
+        const lines = entries.map(
+          ([name, uses]) => `- &${name} [${uses.filter((use) => use !== name).map((use) => `*${use}`)}]`,
+        );
+        const input = ['- &a [x]', '- &b [x]', '- &c [x]', ...lines].join('\n');
+        const copies = JSON.stringify(readManifestValues(input)).split('"x"').length - 1;
+
+        expect(copies).toBeGreaterThanOrEqual(3);
+        expect(copies).toBeLessThanOrEqual(3 * estimateMaxAliasExpansion(input));
+      }),
+    );
+  });
+});

@@ -1,0 +1,246 @@
+import { describe, expect, test } from 'vitest';
+import type { Forecast, MetricPowerAnalysis } from '../../../../src/base/model/forecast.ts';
+import type { LatencySpec, MetricSpec } from '../../../../src/base/model/metric-spec.ts';
+import type { Calibration, Plan } from '../../../../src/base/model/plan.ts';
+import type { Sample } from '../../../../src/base/model/sample.ts';
+import { buildPlanForecast } from '../../../../src/core/analysis/forecast/forecast.ts';
+import { buildThreeStepPlan, P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
+import {
+  buildTestCalibration,
+  CALIBRATED_ANALYSIS,
+  COUNTED_ERROR_METRIC,
+  generatePodIntervals,
+  intervalsToCounterSample,
+  intervalsToHistogramSample,
+  type StableTrafficOptions,
+} from '../rollout/stable-history.ts';
+
+const LATENCY_METRIC: LatencySpec = {
+  ...COUNTED_ERROR_METRIC,
+  kind: 'latency',
+  name: 'slow',
+  histogram: 'h',
+  bound: 0.5,
+  unit: 's',
+};
+const THREE_HOURS_MS = 3 * 3_600_000;
+
+const STEADY_TRAFFIC: StableTrafficOptions = {
+  pods: 4,
+  requestsPerSecond: 100,
+  failureRatio: 0.01,
+  seconds: 3_600,
+  seed: 3,
+};
+
+const buildCalibratedPlan = (
+  metrics: readonly MetricSpec[],
+  changes: Partial<Plan> = {},
+  calibration: Partial<Calibration> = {},
+): Plan =>
+  buildThreeStepPlan({
+    metrics,
+    judgement: {
+      ...CALIBRATED_ANALYSIS,
+      metrics: Object.fromEntries(
+        metrics.map(({ name }) => [name, buildTestCalibration({ part: 1 / metrics.length, ...calibration })]),
+      ),
+    },
+    ...changes,
+  });
+
+const buildForecastOrThrow = (plan: Plan, samples: readonly Sample[]): Forecast => {
+  const forecast = buildPlanForecast(plan, samples, THREE_HOURS_MS);
+  if (forecast === null) throw new Error('nothing to foresee');
+  return forecast;
+};
+
+const getPowerAnalysis = ({ metrics }: Forecast, name: string): MetricPowerAnalysis => {
+  const metric = metrics.find((candidate) => candidate.name === name);
+  if (metric?.kind !== 'known') throw new Error(`${name} is not known`);
+  return metric;
+};
+
+describe('buildPlanForecast', () => {
+  test('reports the history’s request rate and error rate, and the calibrated phi and tolerance', () => {
+    const analysis = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], {}, { phi: 1.7, tolerance: 1.25 }), [
+        intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC)),
+      ]),
+      'errors',
+    );
+
+    expect(analysis).toMatchObject({ phi: 1.7, tolerance: 1.25, unit: null });
+    expect(analysis.requestsPerSecond).toBeGreaterThan(97);
+    expect(analysis.requestsPerSecond).toBeLessThan(103);
+    expect(analysis.rates).toHaveLength(1);
+    expect(analysis.rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
+    expect(analysis.ms).toBeGreaterThan(3_500_000);
+  });
+
+  test('estimates detection for each step and for the whole plan', () => {
+    const analysis = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), [
+        intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC)),
+      ]),
+      'errors',
+    );
+
+    expect(analysis.steps.map(({ weight, ms }) => [weight, ms])).toEqual([
+      [500, 30_000],
+      [2_000, 30_000],
+      [5_000, 30_000],
+    ]);
+    expect(analysis.whole.map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 3, 5, 10, 'all']);
+    expect(analysis.cost?.requests).toBeGreaterThan(20);
+  });
+
+  test('backtests and forecasts a latency metric by the requests above its bounds', () => {
+    const forecast = buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC], {}, { bounds: [0.5] }), [
+      intervalsToHistogramSample(generatePodIntervals(STEADY_TRAFFIC)),
+    ]);
+
+    expect(getPowerAnalysis(forecast, 'slow')).toMatchObject({ unit: 's', rates: [{ bound: 0.5 }] });
+    expect(getPowerAnalysis(forecast, 'slow').rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
+    expect(forecast.placebo).toMatchObject({ kind: 'replayed', pods: 4 });
+  });
+
+  test('never estimates an earlier detection when two metrics share the evidence score', () => {
+    const errors = intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC));
+    const alone = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), [errors]),
+      'errors',
+    );
+    const shared = getPowerAnalysis(
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC, LATENCY_METRIC], {}, { bounds: [0.5] }), [
+        errors,
+      ]),
+      'errors',
+    );
+    const getTimeToDetect3x = (analysis: MetricPowerAnalysis): number =>
+      analysis.whole.find(({ worse }) => worse === 3)?.ms ?? Number.POSITIVE_INFINITY;
+
+    expect(getTimeToDetect3x(shared)).toBeGreaterThanOrEqual(getTimeToDetect3x(alone));
+    expect(getTimeToDetect3x(alone)).toBeLessThan(Number.POSITIVE_INFINITY);
+  });
+
+  test('reports why a metric has no usable history', () => {
+    const idle = intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, requestsPerSecond: 0 }));
+    const errorSample: Sample = {
+      metric: 'errors',
+      arm: 'stable',
+      kind: 'error',
+      code: 'metrics-unreachable',
+      message: '503',
+      retryAfterMs: null,
+    };
+    const emptySample: Sample = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
+    const forecastFirstMetric = (samples: readonly Sample[]) =>
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), samples).metrics[0];
+
+    expect(forecastFirstMetric([idle])).toMatchObject({ kind: 'unknown', why: { kind: 'idle' } });
+    expect(forecastFirstMetric([emptySample])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
+    expect(
+      buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC]), [
+        intervalsToHistogramSample(generatePodIntervals(STEADY_TRAFFIC)),
+      ]).metrics,
+    ).toMatchObject([{ why: { kind: 'bounds' } }]);
+    expect(forecastFirstMetric([])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
+    expect(forecastFirstMetric([errorSample])).toMatchObject({
+      kind: 'unknown',
+      why: { kind: 'error', message: '503' },
+    });
+    expect(buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), [emptySample])).toMatchObject({
+      placebo: null,
+      advice: [],
+    });
+  });
+
+  test('returns no forecast for a plan with only threshold metrics', () => {
+    expect(buildPlanForecast(buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }), [], THREE_HOURS_MS)).toBeNull();
+  });
+
+  test('returns the same forecast for the same history', () => {
+    const samples = [intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC))];
+
+    expect(buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), samples)).toEqual(
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), samples),
+    );
+  });
+});
+
+describe('advice in the forecast', () => {
+  const buildSteps = (weights: readonly number[], intervalMs: number): Plan['steps'] =>
+    weights.map((weight) => ({ asked: weight, weight, intervalMs, canaryReplicas: 1, approval: false }));
+  const computeAdvice = (changes: Partial<Plan>, trafficChanges: Partial<StableTrafficOptions>) =>
+    buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], changes), [
+      intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, ...trafficChanges })),
+    ]).advice;
+
+  test('advises a smaller first weight for a busy service', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 2_000, 5_000], 60_000) },
+      { requestsPerSecond: 2_000, seconds: 600 },
+    );
+    const first = advice.find(({ kind }) => kind === 'first-weight');
+    if (first?.kind !== 'first-weight') throw new Error('no such advice');
+
+    expect(first.weight).toBe(100);
+    expect(first.better.requests).toBeLessThan(first.now.requests / 4);
+  });
+
+  test('does not advise a smaller first weight if traffic is split by pods', () => {
+    const { abilities } = buildThreeStepPlan();
+    const pods = { ...abilities, unit: 'pods' as const };
+    const advice = computeAdvice(
+      { steps: buildSteps([2_500, 5_000], 60_000), abilities: pods },
+      { requestsPerSecond: 2_000, seconds: 600 },
+    );
+
+    expect(advice.filter(({ kind }) => kind === 'first-weight')).toEqual([]);
+  });
+
+  test('advises an interval just long enough to detect a 2x regression', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 1_000, 2_000, 5_000, 8_000], 20_000) },
+      { requestsPerSecond: 100 },
+    );
+    const longer = advice.find(({ kind }) => kind === 'interval');
+    if (longer?.kind !== 'interval') throw new Error('no such advice');
+    const advisedPlan = { steps: buildSteps([500, 1_000, 2_000, 5_000, 8_000], longer.firstMs) };
+
+    expect(longer.now).toBe(3);
+    expect(longer.better).toBe(2);
+    expect(longer.firstMs).toBeLessThanOrEqual(100_000);
+    expect(computeAdvice(advisedPlan, {}).filter(({ kind }) => kind === 'interval')).toEqual([]);
+  });
+
+  test('reports low traffic if no reasonable interval detects even a 5x regression', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 2_000, 5_000], 60_000) },
+      { requestsPerSecond: 0.5, failureRatio: 0.002, seconds: 10_800 },
+    );
+
+    expect(advice).toContainEqual({ kind: 'little-traffic', worse: 5 });
+  });
+
+  test('gives no advice for a plan that starts small and detects a 2x regression', () => {
+    const advice = computeAdvice(
+      { steps: buildSteps([100, 500, 2_000, 5_000, 8_000], 60_000) },
+      { requestsPerSecond: 1_000, seconds: 600 },
+    );
+
+    expect(advice).toEqual([]);
+  });
+
+  test('advises direct scraping if a slow scrape interval would cost requests', () => {
+    const { timings } = buildThreeStepPlan();
+    const slowTimings = { ...timings, sampleMs: 15_000, minWindowMs: 60_000 };
+    const advice = computeAdvice(
+      { steps: buildSteps([500, 5_000], 120_000), timings: slowTimings },
+      { scrapeMs: 15_000 },
+    );
+
+    expect(advice.map(({ kind }) => kind)).toContain('sooner');
+  });
+});

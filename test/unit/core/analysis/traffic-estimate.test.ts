@@ -1,0 +1,72 @@
+import { describe, expect, test } from 'vitest';
+import type { Sample } from '../../../../src/base/model/sample.ts';
+import { checkTrafficIsSufficient } from '../../../../src/core/analysis/service/traffic-estimate.ts';
+import { buildTestSpec } from '../../../fakes/spec.ts';
+import { stringWithFragments } from '../../adapters/providers/findings.ts';
+
+const MINUTE = 60_000;
+
+/** Builds the history of one pod's request counter, by default over 15 minutes. */
+const buildHistory = (perMinute: number, minutes = 15): Sample => ({
+  metric: 'errors',
+  arm: 'stable',
+  kind: 'counters',
+  requests: [
+    {
+      id: 'a',
+      pod: 'a',
+      points: Array.from({ length: minutes + 1 }, (_, minute) => [minute * MINUTE, minute * perMinute] as const),
+    },
+  ],
+  failures: [],
+});
+
+const { judgement } = buildTestSpec({});
+const buildStepSettings = (minRequests = 20) => ({
+  steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, approval: false })),
+  judgement: { ...judgement, minRequests, isPerStep: true as const },
+  noDataTimeoutMs: 5 * MINUTE,
+});
+
+describe('low traffic without `min-requests`', () => {
+  const byDefault = { ...buildStepSettings(), judgement };
+
+  test('does not warn about a step with little traffic if `min-requests` is unset', () => {
+    expect(checkTrafficIsSufficient('metric "errors"', buildHistory(12), byDefault)).toBeNull();
+  });
+
+  test.each([0, 4])('warns that %i requests a minute are too few for the whole rollout', (perMinute) => {
+    expect(checkTrafficIsSufficient('metric "errors"', buildHistory(perMinute), byDefault)).toMatchObject({
+      severity: 'warning',
+      code: 'metric-no-data',
+      cannotSucceed: true,
+      advice: expect.stringContaining('`on-no-data: ignore`'),
+    });
+  });
+});
+
+describe('traffic that is too low for `min-requests`', () => {
+  test('warns about low traffic, and suggests a weight, an interval and `min-requests`', () => {
+    const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(12), buildStepSettings());
+
+    expect(finding).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
+    expect(finding?.message).toEqual(stringWithFragments('12', '5%', '3', '20'));
+    expect(finding?.advice).toEqual(stringWithFragments('28', '34m', '`min-requests: 3`'));
+  });
+
+  test('suggests `on-no-data: ignore` if there is no traffic at all', () => {
+    const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(0), buildStepSettings());
+
+    expect(finding?.message).toEqual(stringWithFragments('5%', ' 0 ', '20'));
+    expect(finding?.advice).toContain('`on-no-data: ignore`');
+  });
+
+  test.each([
+    ['there is enough traffic', buildHistory(100), buildStepSettings()],
+    ['a step requires fewer requests', buildHistory(12), buildStepSettings(3)],
+    ['the history is too short', buildHistory(12, 1), buildStepSettings()],
+    ['there is no history', null, buildStepSettings()],
+  ])('does not warn about low traffic if %s', (_, sample, settings) => {
+    expect(checkTrafficIsSufficient('metric "errors"', sample, settings)).toBeNull();
+  });
+});

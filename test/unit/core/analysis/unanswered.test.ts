@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import type { MetricSpec } from '../../../../src/base/model/metric-spec.ts';
+import type { MetricState } from '../../../../src/base/model/rollout.ts';
+import { findUnansweredEvidence } from '../../../../src/core/analysis/comparison/unanswered.ts';
+import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
+
+const PROBE = { route: null, everyMs: 10_000, isStartup: false };
+
+test.each([
+  { scrapes: 'maybe', stable: 12, isSuspect: false },
+  { scrapes: 'maybe', stable: 60, isSuspect: true },
+  { scrapes: 'not-counted', stable: 12, isSuspect: true },
+])('a canary at half the weight without a user, given %o', ({ scrapes, stable, isSuspect }) => {
+  const spec = {
+    name: 'errors',
+    kind: 'counted',
+    signals: { scrapes, probes: [PROBE, PROBE] },
+  } as unknown as MetricSpec;
+  const step = { asked: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, approval: false };
+  const rollout = buildTestRollout({ plan: buildTestPlan({ metrics: [spec], steps: [step] }), step: 0 });
+  const traffic = { ...rollout.traffic, wanted: { ...rollout.traffic.wanted, canary: 5_000 } };
+  const metric = { name: 'errors', traffic: { steps: [{ step: 0, ms: 12_000, canary: 0, stable }] } };
+
+  const evidence = findUnansweredEvidence({ ...rollout, traffic }, metric as unknown as MetricState);
+
+  expect(evidence !== null).toBe(isSuspect);
+});

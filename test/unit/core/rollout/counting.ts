@@ -1,0 +1,92 @@
+import type { MetricState, VersionStatus } from '../../../../src/base/model/rollout.ts';
+import type { BucketSeries, Sample, Series } from '../../../../src/base/model/sample.ts';
+import type { VersionRole } from '../../../../src/base/util/units.ts';
+import {
+  type CountingOptions,
+  countVersionRequests,
+  type PollCounts,
+  recordObservedContainerInstances,
+  sumScrapedRequestsAndFailures,
+} from '../../../../src/core/analysis/counting/counting.ts';
+import { createMetricState } from '../../../../src/core/analysis/metric-state.ts';
+
+export type CounterPoints = Series['points'];
+
+export const EMPTY_ERROR_METRIC_STATE = createMetricState('errors', [null]);
+
+export const DEFAULT_COUNTING_OPTIONS: CountingOptions = {
+  arm: 'canary',
+  bounds: [null],
+  since: 0,
+  scrapeMs: 1_000,
+  ignoreFirstMs: 0,
+  podStatus: null,
+  podStatusAt: 0,
+  now: 0,
+};
+
+export const buildStatusWithInstances = (containerInstances: VersionStatus['lives']): VersionStatus => ({
+  uid: 'u',
+  replicas: 1,
+  ready: 1,
+  endpoints: null,
+  rolledOut: true,
+  template: 't',
+  images: [],
+  imageIds: [],
+  problem: null,
+  lives: containerInstances,
+});
+
+type CounterOrBucketSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
+
+const buildPodSeries = (pod: string | null, points: CounterPoints): Series => ({ id: pod ?? '', pod, points });
+
+/** Builds a counter sample from each pod's request points and optional failure points. */
+export const buildPodCounterSample = (
+  pods: Readonly<Record<string, readonly [requests: CounterPoints, failures?: CounterPoints]>>,
+  version: VersionRole = 'canary',
+): CounterOrBucketSample => ({
+  metric: 'errors',
+  arm: version,
+  kind: 'counters',
+  requests: Object.entries(pods).map(([pod, [requests]]) => buildPodSeries(pod, requests)),
+  failures: Object.entries(pods).flatMap(([pod, [, failures]]) =>
+    failures === undefined ? [] : [buildPodSeries(pod, failures)],
+  ),
+});
+
+/** Builds a histogram sample of a single pod. */
+export const buildPodBucketSample = (
+  bounds: readonly (readonly [bound: number, points: CounterPoints])[],
+): CounterOrBucketSample => ({
+  metric: 'latency',
+  arm: 'canary',
+  kind: 'buckets',
+  buckets: bounds.map(([bound, points]): BucketSeries => ({ ...buildPodSeries('p', points), bound })),
+});
+
+/** Counts the samples one after another, each with its own overrides of the counting options. */
+export const countSamplesInOrder = (
+  samples: readonly (readonly [answer: CounterOrBucketSample, change?: Partial<CountingOptions>])[],
+  initialState: MetricState = EMPTY_ERROR_METRIC_STATE,
+): readonly PollCounts[] => {
+  let metric = initialState;
+  return samples.map(([sample, change]) => {
+    const counted = countVersionRequests(metric, sample, { ...DEFAULT_COUNTING_OPTIONS, ...change });
+    metric = { ...metric, cursors: counted.cursors, doubts: counted.doubts, lives: counted.lives };
+    return counted;
+  });
+};
+
+/** Builds a metric state that has recorded the container instance of each pod. */
+export const buildStateWithInstances = (
+  containerInstances: Readonly<Record<string, string>>,
+  version: VersionRole = 'canary',
+): MetricState => recordObservedContainerInstances(EMPTY_ERROR_METRIC_STATE, version, containerInstances);
+
+/** Sums the analysed readings of a poll for each stream. Returns [] if the poll had no new scrape. */
+export const sumAnalysedReadings = (counted: PollCounts | undefined) =>
+  (counted?.readings[0]?.failures ?? []).map((_, stream) =>
+    sumScrapedRequestsAndFailures(counted?.analysed ?? [], stream),
+  );

@@ -1,0 +1,177 @@
+import {
+  buildFencingTokenPath,
+  createRolloutFencingTokens,
+} from '../../../../../src/base/kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+} from '../../../../../src/base/kube/objects/json-patch.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  getCachedObject,
+  type KubeObject,
+  POD,
+  SERVICE,
+} from '../../../../../src/base/kube/objects/objects.ts';
+import type { Plan } from '../../../../../src/base/model/plan.ts';
+import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import type { StateStore } from '../../../../../src/base/ports/state-store.ts';
+import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
+import type { Workload } from '../../../../../src/base/ports/workload.ts';
+import { asRecord } from '../../../../../src/base/util/shape.ts';
+import { ok } from '../../../../../src/base/util/units.ts';
+import type { ReconcileContext } from '../../../../../src/core/rollout/reconciler/context.ts';
+import { createFakeClock } from '../../../../fakes/clock.ts';
+import type { FakeCluster } from '../../../../fakes/cluster.ts';
+import { buildThreeStepPlan } from '../plan.ts';
+
+export const SPLIT_ROUTE_REF = createObjectRef(
+  { apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits' },
+  'shop',
+  'checkout',
+);
+export const CANARY_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout-canary');
+export const STABLE_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout');
+export const reconcilerFencingGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r1');
+export const OWN_FENCING_ANNOTATIONS = {
+  [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
+  [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value,
+};
+
+export const buildSplitRoutePlan = (change: Partial<Plan> = {}): Plan => {
+  const plan = buildThreeStepPlan(change);
+  return { ...plan, target: { ...plan.target, routes: [SPLIT_ROUTE_REF] } };
+};
+
+export const buildSplitRoute = (
+  weight: number,
+  annotations: Readonly<Record<string, string>> = OWN_FENCING_ANNOTATIONS,
+): KubeObject => ({
+  apiVersion: 'example.com/v1',
+  kind: 'Split',
+  metadata: { name: 'checkout', namespace: 'shop', annotations },
+  spec: { weight },
+});
+
+export const buildServiceSelectingApp = (
+  name: string,
+  app: string,
+  annotations?: Readonly<Record<string, string>>,
+): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name, namespace: 'shop', ...(annotations === undefined ? {} : { annotations }) },
+  spec: { selector: { app } },
+});
+
+const readRouteWeight = (object: KubeObject | null): number => Number(asRecord(object?.['spec'])['weight'] ?? 0);
+
+/** A mock router whose route object holds a single number, `spec.weight`. */
+export const mockSplitRouter: TrafficRouter = {
+  name: 'split',
+  title: 'a number',
+  kinds: [{ apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits', aliases: ['split'], versions: ['v1'] }],
+  abilities: buildThreeStepPlan().abilities,
+  writes: [],
+  permissions: [],
+  selectRoutes: (objects) => objects.map(({ metadata }) => ({ ...SPLIT_ROUTE_REF, name: metadata.name })),
+  routesToService: () => null,
+  listReads: ({ routes }) => routes,
+  check: () => [],
+  recordOriginal: () => null,
+  readTraffic: (cache) => ok(buildTrafficSplitFromWeight(readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)))),
+  planTraffic: (cache, _target, desiredTraffic, { holder }) =>
+    ok(
+      readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === desiredTraffic.canary
+        ? []
+        : [
+            buildJsonPatchRequest(SPLIT_ROUTE_REF, [
+              buildTestOperation(buildFencingTokenPath('Split', holder), holder.value),
+              buildAddOperation('/spec/weight', desiredTraffic.canary),
+            ]),
+          ],
+    ),
+  planRollback: (cache, _target, { wayBack }) =>
+    readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === 0
+      ? []
+      : [
+          buildJsonPatchRequest(SPLIT_ROUTE_REF, [
+            buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
+            buildAddOperation('/spec/weight', 0),
+          ]),
+        ],
+  planDeferredRollback: (_cache, _target, { wayBack }) => [
+    buildJsonPatchRequest(SPLIT_ROUTE_REF, [
+      buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
+      buildAddOperation('/spec/weight', 0),
+    ]),
+  ],
+  restore: () => [],
+  verify: () => ({ kind: 'reached', rung: 'V1' }),
+  listWrittenFields: () => ({}),
+};
+
+export const mockWorkload: Workload = {
+  name: 'none',
+  permissions: [],
+  discoveryReads: () => [],
+  sameNameWorkloads: () => [],
+  planManifestWrite: () => ({ write: null, findings: [] }),
+  listServices: () => [],
+  resolve: () => ({ target: null, findings: [] }),
+  isUnchanged: () => false,
+  listReads: () => [CANARY_SERVICE_REF, STABLE_SERVICE_REF],
+  planStage: () => ok([]),
+  samplePod: () => ({
+    verb: 'create',
+    ref: { ...POD, namespace: 'shop', name: 'checkout-canary-sample' },
+    contentType: 'application/json',
+    body: {},
+  }),
+  computePeakResources: () => ({ pods: 0, cpu: null, memory: null }),
+  readProgress: () => ({ kind: 'done' }),
+  observe: () => ({ stable: null, canary: null }),
+  podsExpression: () => ({ stable: 'checkout-1-.*', canary: null }),
+  getPodsRef: () => ({ ...POD, namespace: 'shop', labelSelector: 'app=checkout' }),
+  getStableRef: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
+  getCanaryRef: (target) => createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
+  listFencedObjects: () => [],
+  listPods: () => [],
+};
+
+export const createMockStateStore = (change: Partial<StateStore> = {}): StateStore => ({
+  load: async () => ({ kind: 'none', lock: null }),
+  acquire: async () => ({ kind: 'acquired', token: 'token-2', rollout: null }),
+  renew: async () => ({ kind: 'saved' }),
+  heldUntil: () => Number.POSITIVE_INFINITY,
+  save: async () => ({ kind: 'saved' }),
+  saveReservation: async () => ({ kind: 'saved' }),
+  openOther: () => createMockStateStore(),
+  release: async () => ({ kind: 'saved' }),
+  watchCommands: async function* () {},
+  acknowledge: async () => ({ kind: 'saved' }),
+  takePendingCommand: async () => ({ kind: 'ok', value: null }),
+  submitCommand: async (command) => ({ kind: 'ok', value: { ...command, raw: command.name } }),
+  ...change,
+});
+
+export const createMockReconcileContext = (
+  cluster: FakeCluster,
+  change: Partial<ReconcileContext> = {},
+): ReconcileContext => ({
+  cluster,
+  store: createMockStateStore(),
+  router: mockSplitRouter,
+  workload: mockWorkload,
+  watchdog: null,
+  source: null,
+  clock: createFakeClock(),
+  guard: reconcilerFencingGuard,
+  log: () => undefined,
+  cancelled: new AbortController().signal,
+  ...change,
+});
+
+export const createUnabortedSignal = (): AbortSignal => new AbortController().signal;

@@ -1,0 +1,87 @@
+import { buildFencingTokenPath } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+} from '../../../../../src/base/kube/objects/json-patch.ts';
+import {
+  buildTemporaryObjectCreateRequest,
+  buildTemporaryObjectDeleteRequest,
+} from '../../../../../src/base/kube/objects/managed.ts';
+import {
+  createObjectRef,
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+} from '../../../../../src/base/kube/objects/objects.ts';
+import type { Plan } from '../../../../../src/base/model/plan.ts';
+import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
+import { asRecord } from '../../../../../src/base/util/shape.ts';
+import { ok } from '../../../../../src/base/util/units.ts';
+import {
+  buildSplitRoute,
+  buildSplitRoutePlan,
+  mockSplitRouter,
+  OWN_FENCING_ANNOTATIONS,
+  SPLIT_ROUTE_REF,
+} from './adapters.ts';
+
+export const SIBLING_ROUTE_REF = createObjectRef(SPLIT_ROUTE_REF, 'shop', 'checkout-canary');
+
+export const buildSiblingSplitRoute = (
+  weight: number,
+  annotations: Readonly<Record<string, string>> = OWN_FENCING_ANNOTATIONS,
+): KubeObject => ({
+  ...buildSplitRoute(weight, annotations),
+  metadata: {
+    name: SIBLING_ROUTE_REF.name,
+    namespace: 'shop',
+    labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
+    annotations,
+  },
+});
+
+const readSiblingWeight = (cache: ObjectCache): number =>
+  Number(asRecord(getCachedObject(cache, SIBLING_ROUTE_REF)?.['spec'])['weight'] ?? 0);
+
+/** A mock router that only annotates the user's route, and keeps the weight in a sibling route that it creates. */
+export const mockSiblingRouter: TrafficRouter = {
+  ...mockSplitRouter,
+  listCreatedObjects: () => [SIBLING_ROUTE_REF],
+  listReads: ({ routes }) => [...routes, SIBLING_ROUTE_REF],
+  readTraffic: (cache) => ok(buildTrafficSplitFromWeight(readSiblingWeight(cache))),
+  planTraffic: (cache, target, desiredTraffic, guard) => {
+    const weightPatch = buildJsonPatchRequest(SIBLING_ROUTE_REF, [
+      buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, guard.holder), guard.holder.value),
+      buildAddOperation('/spec/weight', desiredTraffic.canary),
+    ]);
+    if (getCachedObject(cache, SIBLING_ROUTE_REF) !== null)
+      return ok(readSiblingWeight(cache) === desiredTraffic.canary ? [] : [weightPatch]);
+    const creation = buildTemporaryObjectCreateRequest(
+      SIBLING_ROUTE_REF,
+      { fields: { spec: { weight: 0 } } },
+      target,
+      guard,
+    );
+    return ok(desiredTraffic.canary === 0 ? [creation] : [creation, weightPatch]);
+  },
+  planRollback: (cache, _target, { wayBack }) =>
+    readSiblingWeight(cache) === 0
+      ? []
+      : [
+          buildJsonPatchRequest(SIBLING_ROUTE_REF, [
+            buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, wayBack), wayBack.value),
+            buildAddOperation('/spec/weight', 0),
+          ]),
+        ],
+  restore: (cache, _target, _original, guard) => {
+    const request = buildTemporaryObjectDeleteRequest(cache, SIBLING_ROUTE_REF, guard);
+    return request === null ? [] : [request];
+  },
+};
+
+export const buildSiblingRoutePlan = (): Plan => {
+  const plan = buildSplitRoutePlan();
+  return { ...plan, target: { ...plan.target, made: [SIBLING_ROUTE_REF] } };
+};

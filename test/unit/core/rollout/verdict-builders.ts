@@ -1,0 +1,121 @@
+import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
+import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../../src/base/model/rollout.ts';
+import { markStepStartInTotals } from '../../../../src/core/analysis/comparison/counted-requests.ts';
+import { addRequestCounts, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';
+import {
+  type AnalysisContext,
+  analyseMetrics,
+  buildEvidenceSettings,
+  type EvidenceSpec,
+  getMetricCalibration,
+  type MetricInput,
+} from '../../../../src/core/analysis/comparison/verdict.ts';
+import { createSequentialTestState } from '../../../../src/core/analysis/metric-state.ts';
+import { getOtherVersion } from '../../../../src/core/analysis/versions.ts';
+import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
+
+/** The failures and requests of both versions in one poll. */
+export interface PollFailureCounts {
+  readonly subject: readonly [failures: number, requests: number];
+  readonly reference: readonly [failures: number, requests: number];
+  readonly step?: number;
+  readonly frozen?: number;
+}
+
+/** A metric and its polls. A latency metric uses `streams`, with one entry for each bound, instead of `ticks`. */
+export interface MetricUnderAnalysis {
+  readonly spec?: EvidenceSpec;
+  readonly ticks?: readonly PollFailureCounts[];
+  readonly streams?: readonly { readonly bound: number; readonly ticks: readonly PollFailureCounts[] }[];
+  readonly calibration?: Partial<Calibration>;
+  readonly failuresByPod?: Readonly<Record<string, number>>;
+  /** The subject's requests in the current step. Defaults to the requests that were analysed in that step. */
+  readonly had?: number;
+}
+
+export const LATENCY_HISTOGRAM_METRIC: LatencySpec = {
+  kind: 'latency',
+  name: 'latency',
+  histogram: 'latency_bucket',
+  bound: null,
+  unit: 's',
+  onNoData: 'wait',
+  dryRun: false,
+  replicaLabels: [],
+  ceiling: null,
+  floor: null,
+  slo: null,
+};
+
+export const DEFAULT_ANALYSIS_CONTEXT: AnalysisContext = {
+  judgement: DEFAULT_PLANNED_ANALYSIS,
+  subject: 'canary',
+  steps: 5,
+  isHeldLongEnough: false,
+  isLast: false,
+  canaryPods: 1,
+};
+
+const toRequestCounts = ([failures, requests]: readonly [number, number]): RequestCounts => ({ requests, failures });
+
+const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
+
+const withMetricCalibrations = (
+  metrics: readonly MetricUnderAnalysis[],
+  judgement: PlannedAnalysis,
+): PlannedAnalysis => ({
+  ...judgement,
+  metrics: Object.fromEntries(
+    metrics.map(({ spec = COUNTED_ERROR_METRIC, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),
+  ),
+});
+
+const buildMetricInput = (metric: MetricUnderAnalysis, { judgement, steps, subject }: AnalysisContext): MetricInput => {
+  const { spec = COUNTED_ERROR_METRIC, ticks, streams, failuresByPod = {} } = metric;
+  const buildStream = (bound: number | null, polls: readonly PollFailureCounts[]): EvidenceStream => {
+    const settings = buildEvidenceSettings(spec, getMetricCalibration(judgement, spec.name), steps, bound);
+    const other = getOtherVersion(subject);
+    let stream = createSequentialTestState(bound);
+    for (const { step = 0, frozen = null, ...poll } of polls) {
+      const counts = { subject: toRequestCounts(poll.subject), reference: toRequestCounts(poll.reference) };
+      const { total, evidence } = stream;
+      stream = {
+        ...markStepStartInTotals(stream, step),
+        total: {
+          ...total,
+          [subject]: addRequestCounts(total[subject], counts.subject),
+          [other]: addRequestCounts(total[other], counts.reference),
+        },
+        evidence: updateEvidence(evidence, { ...counts, step, frozen }, settings),
+      };
+    }
+    return stream;
+  };
+  const allStreams = ticks === undefined ? (streams ?? []) : [{ bound: null, ticks }];
+  const lastStep = allStreams[0]?.ticks.at(-1)?.step ?? 0;
+  const lastStepTicks = (allStreams[0]?.ticks ?? []).filter(({ step = 0 }) => step === lastStep);
+  const stepRequests = metric.had ?? lastStepTicks.reduce((sum, tick) => sum + tick.subject[1], 0);
+  const noRequests = toRequestCounts([0, 0]);
+  return {
+    spec,
+    state: {
+      streams: allStreams.map(({ bound, ticks: counts }) => buildStream(bound, counts)),
+      step: { stable: noRequests, canary: noRequests, [subject]: toRequestCounts([0, stepRequests]) },
+      failuresByPod,
+    },
+  };
+};
+
+/** Returns the verdicts that the canary analysis gives for metrics with these counts. */
+export const computeVerdictsFromCounts = (
+  metrics: readonly MetricUnderAnalysis[],
+  change: Partial<AnalysisContext> = {},
+): readonly MetricVerdict[] => {
+  const context = { ...DEFAULT_ANALYSIS_CONTEXT, ...change };
+  const calibratedContext = { ...context, judgement: withMetricCalibrations(metrics, context.judgement) };
+  return analyseMetrics(
+    metrics.map((metric) => buildMetricInput(metric, calibratedContext)),
+    calibratedContext,
+  );
+};
