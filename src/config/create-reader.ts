@@ -80,7 +80,7 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
     isPossiblyUnread: (name) => text.isPartial === true || isFileUnreadable || inputs.get(name) === null,
     report: (place, message, rule = 'invalid-input') => issues.push(createConfigFinding(rule, place, message)),
     reportIneffectiveGate: (rule, place, message) => issues.push(createConfigFinding(rule, place, message)),
-    warn: (rule, message) => warnings.push(downgradeToWarning(createFinding(rule, '', message))),
+    warn: (rule, message) => warnings.push(downgradeToWarning(createFinding(rule, { where: '', message }))),
     readWorkspaceFile: text.readWorkspaceFile ?? (() => ({ kind: 'missing' })),
     isJobFile: text.isJobFile ?? (() => false),
     findConversions: text.findConversions ?? (() => undefined),

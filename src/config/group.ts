@@ -81,12 +81,11 @@ const checkHiddenOverrides = (text: RawConfigText): readonly Finding[] => {
   return (service?.entries ?? [])
     .filter(({ key }) => isKeyOverridden(key, listSetInputNames(text)))
     .map(({ key }) =>
-      createFinding(
-        'service-override-hidden',
-        key,
-        `\`services.${service?.name}.${key}\` has no effect, because an input of the step overrides it`,
-        'Move that input to the top level of the config file',
-      ),
+      createFinding('service-override-hidden', {
+        where: key,
+        message: `\`services.${service?.name}.${key}\` has no effect, because an input of the step overrides it`,
+        advice: 'Move that input to the top level of the config file',
+      }),
     );
 };
 

@@ -101,26 +101,25 @@ const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: StableSamples['histo
   metric.signals !== undefined && computeHistoricalRequestRate(findMetricSample(history, metric)) === 0;
 
 const buildNoHistoryFinding = ({ name }: EvidenceSpec): Finding =>
-  createFinding(
-    'metrics-no-history',
-    formatMetricLocation({ name }),
-    'The metrics provider has no history for stable. Whether its errors come in bursts will be measured during the steps.',
-    'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
-  );
+  createFinding('metrics-no-history', {
+    where: formatMetricLocation({ name }),
+    message:
+      'The metrics provider has no history for stable. Whether its errors come in bursts will be measured during the steps.',
+    advice:
+      'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
+  });
 
 const buildMissingBucketsFinding = ({ name }: EvidenceSpec, current: Sample | null): Finding => {
   const where = formatMetricLocation({ name });
   if (current?.kind === 'error')
-    return createFinding(
-      'metrics-provider-unreachable',
+    return createFinding('metrics-provider-unreachable', {
       where,
-      `Stable's histogram could not be read: ${current.message}`,
-      'Check the load on the metrics provider, and run the release again.',
-    );
-  return createFinding(
-    'histogram-missing-buckets',
+      message: `Stable's histogram could not be read: ${current.message}`,
+      advice: 'Check the load on the metrics provider, and run the release again.',
+    });
+  return createFinding('histogram-missing-buckets', {
     where,
-    "Stable's histogram has no finite bucket to compare latency on.",
-    'Check that `histogram` selects the `_bucket` series.',
-  );
+    message: "Stable's histogram has no finite bucket to compare latency on.",
+    advice: 'Check that `histogram` selects the `_bucket` series.',
+  });
 };

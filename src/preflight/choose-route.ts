@@ -65,12 +65,11 @@ export const chooseRoute = async (
     return ok({ router, routes: [createObjectRef(SERVICE, namespace, name)], words: [], findings: [] });
   if (name === null && (router === null || choice?.kind === 'selector')) {
     return problem(
-      createFinding(
-        'route-without-service',
-        'route',
-        'The pods have no Service, so no route can reach them.',
-        'For queue workers, set `route: replicas`.',
-      ),
+      createFinding('route-without-service', {
+        where: 'route',
+        message: 'The pods have no Service, so no route can reach them.',
+        advice: 'For queue workers, set `route: replicas`.',
+      }),
     );
   }
   const selection =
@@ -142,11 +141,10 @@ const resolveNamedRoutes = async (
     const kind = router.kinds.find(({ aliases }) => aliases.includes(namedRoute.kind));
     if (kind === undefined) {
       return problem(
-        createFinding(
-          'route-mixed-routers',
-          'route',
-          `Route ${namedRoute.kind}/${namedRoute.name} does not belong to router ${router.name}. All routes of a rollout must use the same router.`,
-        ),
+        createFinding('route-mixed-routers', {
+          where: 'route',
+          message: `Route ${namedRoute.kind}/${namedRoute.name} does not belong to router ${router.name}. All routes of a rollout must use the same router.`,
+        }),
       );
     }
     kinds.push(kind);
@@ -159,12 +157,12 @@ const resolveNamedRoutes = async (
     if (type === null) {
       const { plural = '', versions = [] } = kinds[index] ?? {};
       return problem(
-        createFinding(
-          'route-kind-not-served',
-          `${namedRoute.kind}/${namedRoute.name}`,
-          `This cluster does not serve ${plural} in ${versions.join(' or ')}.`,
-          'Check that the kubeconfig points to the right cluster. The route must be in the same cluster as the Deployment. Otherwise, omit `route` to discover a route of another kind, or set `route: replicas` to split by pod count.',
-        ),
+        createFinding('route-kind-not-served', {
+          where: `${namedRoute.kind}/${namedRoute.name}`,
+          message: `This cluster does not serve ${plural} in ${versions.join(' or ')}.`,
+          advice:
+            'Check that the kubeconfig points to the right cluster. The route must be in the same cluster as the Deployment. Otherwise, omit `route` to discover a route of another kind, or set `route: replicas` to split by pod count.',
+        }),
       );
     }
     routes.push(createObjectRef(type, namedRoute.namespace ?? namespace, namedRoute.name));
@@ -211,7 +209,11 @@ export const checkMissingRoutes = (
         if (groupFinding !== null) return groupFinding;
         const names = await listRouteNames(cluster, ref, signal);
         const advice = formatMissingRouteAdvice(ref, names, kinds);
-        return createFinding('route-missing', formatObjectRef(ref), `${formatObjectRef(ref)} does not exist.`, advice);
+        return createFinding('route-missing', {
+          where: formatObjectRef(ref),
+          message: `${formatObjectRef(ref)} does not exist.`,
+          advice,
+        });
       }),
   );
 

@@ -83,7 +83,7 @@ export const buildPlannedWrites = ({
   const findings: Finding[] = [];
   for (const result of results) {
     if (result.ok) writes.push(...result.value);
-    else findings.push(createFinding('route-write-impossible', 'plan', result.problem));
+    else findings.push(createFinding('route-write-impossible', { where: 'plan', message: result.problem }));
   }
   const claims = [...target.routes, ...workload.listFencedObjects(target)]
     .map((ref) => buildTakeOwnershipPatch(seen, ref, [guard.holder, guard.wayBack]))
@@ -213,12 +213,11 @@ const checkAdmissionRewritesTemplate = (
   const remainingWrites = workload.planStage(cacheAfterWrite, plan.target, stage, guard);
   if (!remainingWrites.ok || remainingWrites.value.length === 0) return [];
   return [
-    createFinding(
-      'admission-rewrites-template',
-      formatObjectRef(request.ref),
-      `The API server modifies the pod template that promotion would write to ${formatObjectRef(request.ref)}.`,
-      'An admission webhook rewrites images or pod templates. Release the rewritten image or template instead.',
-    ),
+    createFinding('admission-rewrites-template', {
+      where: formatObjectRef(request.ref),
+      message: `The API server modifies the pod template that promotion would write to ${formatObjectRef(request.ref)}.`,
+      advice: 'An admission webhook rewrites images or pod templates. Release the rewritten image or template instead.',
+    }),
   ];
 };
 
@@ -243,12 +242,12 @@ const checkAdmissionRewritesRoute = (
   const currentTraffic = router.readTraffic(cacheAfterWrite, plan.target, plan.original);
   if (currentTraffic.ok) return [];
   return [
-    createFinding(
-      'admission-rewrites-route',
-      plan.target.routes.map(formatObjectRef).join(', '),
-      `The API server modifies the canary's part of the route: ${currentTraffic.problem}`,
-      'A cluster default or an admission webhook causes this. If the same controller serves both, add the same values to your own route object.',
-    ),
+    createFinding('admission-rewrites-route', {
+      where: plan.target.routes.map(formatObjectRef).join(', '),
+      message: `The API server modifies the canary's part of the route: ${currentTraffic.problem}`,
+      advice:
+        'A cluster default or an admission webhook causes this. If the same controller serves both, add the same values to your own route object.',
+    }),
   ];
 };
 

@@ -116,8 +116,8 @@ const checkAppAlreadyRunning = async (
   if (hasHelmDefaultName) {
     const advice =
       "`release-name` is Helm's default release name. Render the chart with `helm template RELEASE CHART`.";
-    return [createFinding('helm-release-name', 'manifest', message, advice, { allow: 'release-name' })];
+    return [createFinding('helm-release-name', { where: 'manifest', message, advice, allow: 'release-name' })];
   }
   const advice = 'To update the existing Deployment, use its name in the manifest.';
-  return [createFinding('app-already-running', 'manifest', message, advice)];
+  return [createFinding('app-already-running', { where: 'manifest', message, advice })];
 };

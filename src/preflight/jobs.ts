@@ -63,18 +63,24 @@ const validateCheckJob = async (
   for (const name of ['service', 'preview', 'image'] as const) {
     if (values[name] !== '' || !JSON.stringify(job.manifest).includes(`{{${name}}}`)) continue;
     const message = `\`{{${name}}}\` has no value in this release.`;
-    findings.push(createFinding('check-job-placeholder', job.file, message, EMPTY_PLACEHOLDER_ADVICE[name]));
+    findings.push(
+      createFinding('check-job-placeholder', { where: job.file, message, advice: EMPTY_PLACEHOLDER_ADVICE[name] }),
+    );
   }
   const { namespace = target.namespace } = asRecord(asRecord(job.manifest)['metadata']);
   if (namespace !== target.namespace && namespace !== '{{namespace}}') {
     const message = `The Job specifies a different namespace, but it would run in ${target.namespace}.`;
-    findings.push(createFinding('check-job-namespace', job.file, message, 'Remove `metadata.namespace`.'));
+    findings.push(
+      createFinding('check-job-namespace', { where: job.file, message, advice: 'Remove `metadata.namespace`.' }),
+    );
   }
   const podLabels = asRecord(asRecord(getJobPodTemplate(creation)['metadata'])['labels']);
   const selector = findMatchingAppSelector(preflight, podLabels);
   if (selector !== null) {
     const message = `The Job's pods match the app's selector ${selector}, so user traffic could reach the test.`;
-    findings.push(createFinding('check-job-labels', job.file, message, "Change the labels of the Job's pods."));
+    findings.push(
+      createFinding('check-job-labels', { where: job.file, message, advice: "Change the labels of the Job's pods." }),
+    );
   }
   findings.push(...(await dryRunCheckJob(input, job, creation)));
   return findings;

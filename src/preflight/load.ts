@@ -134,7 +134,7 @@ const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoa
   const message = `Stable answers requests in \`load\` with a redirect: ${redirects.join('; ')}. Redirects count as successes and are not followed, so the page behind them is not tested.`;
   const authAdvice = hasUrl ? '' : ' The API server does not forward `Authorization`, so use a cookie or `load-url`.';
   const advice = `Request the redirect's target, or pass credentials in \`load-headers\`.${authAdvice} If the redirect is what you test, set \`status\`.`;
-  return [createFinding('load-redirected', 'load', message, advice)];
+  return [createFinding('load-redirected', { where: 'load', message, advice })];
 };
 
 export const checkLoadRequests = async (
@@ -145,7 +145,7 @@ export const checkLoadRequests = async (
   if (input.spec.load === undefined) return [];
   if (load === undefined) {
     const message = 'A request has no port. There is no Service, and the containers do not declare a port.';
-    return [createFinding('load-no-port', 'load', message, 'Set `port` next to `path`.')];
+    return [createFinding('load-no-port', { where: 'load', message, advice: 'Set `port` next to `path`.' })];
   }
   const findings: Finding[] = [];
   const trials = await sendTrialRequestsToStable(input, target, load, cache);
@@ -154,14 +154,14 @@ export const checkLoadRequests = async (
     const message = `Requests in \`load\` fail on stable: ${failures.join('; ')}.`;
     const advice =
       'Ignore this if only the new version is expected to answer. Otherwise fix the request. If the API server cannot reach the pods, set `load-url`.';
-    findings.push(withRollbackRisk(createFinding('load-fails-on-stable', 'load', message, advice), 'check'));
+    findings.push(withRollbackRisk(createFinding('load-fails-on-stable', { where: 'load', message, advice }), 'check'));
   }
   findings.push(...checkLoadRedirects(trials, load));
   if (abilities.unit === 'pods' && target.service !== null) {
     const message =
       'Traffic is split by pod count, so a canary pod gets users as soon as it is ready. `load` analyses it from then on, not before.';
     const advice = 'To analyse the canary before its first user, use a route that splits requests.';
-    findings.push(createFinding('load-after-first-user', 'load', message, advice));
+    findings.push(createFinding('load-after-first-user', { where: 'load', message, advice }));
   }
   return findings;
 };

@@ -26,7 +26,14 @@ export const checkLogsPreset = async (
   const overrides = logs.dryRun || logs.onNoData === 'ignore' ? ({ severity: 'warning' } as const) : {};
   if (!steps.some(canCompareLogsAtWeight)) {
     const message = 'No step has a weight between 0% and 100%, so the logs of canary and stable cannot be compared.';
-    return [createFinding('logs-no-split', WHERE, message, 'Add such a step, or remove `preset: logs`.', overrides)];
+    return [
+      createFinding('logs-no-split', {
+        where: WHERE,
+        message,
+        advice: 'Add such a step, or remove `preset: logs`.',
+        ...overrides,
+      }),
+    ];
   }
   const pods = workload.listPods(cache, target, 'stable').filter(isPodReadyAndStaying).slice(0, MAX_PODS_TO_TRY);
   const responses = await Promise.all(
@@ -41,9 +48,9 @@ export const checkLogsPreset = async (
   if (texts.length === 0 && failure !== undefined) {
     const message = `Stable's log cannot be read: ${failure.message}`;
     const advice = 'Check that `kubectl logs` works with the same credentials.';
-    return [createFinding('logs-unreadable', WHERE, message, advice, overrides)];
+    return [createFinding('logs-unreadable', { where: WHERE, message, advice, ...overrides })];
   }
   if (texts.length === 0 || texts.some((text) => text.trim() !== '')) return [];
   const message = "Stable's log is empty. If the app writes its errors to a file, the analysis cannot see them.";
-  return [createFinding('logs-empty', WHERE, message, 'Log to stdout or stderr.')];
+  return [createFinding('logs-empty', { where: WHERE, message, advice: 'Log to stdout or stderr.' })];
 };

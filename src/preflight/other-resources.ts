@@ -56,7 +56,7 @@ const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectCom
   const message = `${formatTruncatedList(staleConfigs.map(formatManifestObjectWithLine))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`;
   const advice =
     'Use `apply` instead of `manifest`, which gives the canary its own copy of the new content (docs/guides/apply.md).';
-  return [createFinding('manifest-stale-config', file, message, advice)];
+  return [createFinding('manifest-stale-config', { where: file, message, advice })];
 };
 
 const buildUnreleasedObjectFindings = (file: string, comparisons: readonly ObjectComparison[]): readonly Finding[] => {
@@ -70,12 +70,11 @@ const buildUnreleasedObjectFindings = (file: string, comparisons: readonly Objec
     parts.push(`Different from the cluster and not applied: ${formatTruncatedList(changedNames)}.`);
   if (uncomparedNames.length > 0) parts.push(`Not compared: ${formatTruncatedList(uncomparedNames)}.`);
   return [
-    createFinding(
-      changedNames.length > 0 ? 'manifest-unreleased-objects' : 'manifest-uncompared-objects',
-      file,
-      `Only the Deployment in ${file} is released. ${parts.join(' ')}`,
-      'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).',
-    ),
+    createFinding(changedNames.length > 0 ? 'manifest-unreleased-objects' : 'manifest-uncompared-objects', {
+      where: file,
+      message: `Only the Deployment in ${file} is released. ${parts.join(' ')}`,
+      advice: 'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).',
+    }),
   ];
 };
 

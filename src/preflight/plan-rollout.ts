@@ -91,7 +91,10 @@ const buildPlanFromCache = (
     return {
       plan: null,
       findings: [
-        createFinding('stable-deleted', target.deployment, 'The Deployment was deleted during the pre-flight checks.'),
+        createFinding('stable-deleted', {
+          where: target.deployment,
+          message: 'The Deployment was deleted during the pre-flight checks.',
+        }),
       ],
     };
   const lightReads = listObjectsToPoll(

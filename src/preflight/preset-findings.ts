@@ -32,7 +32,7 @@ const rejectPreset = (
   options: Pick<Finding, 'passes'> = {},
 ): PresetResolution => ({
   metrics: [],
-  findings: [createFinding(rule, formatMetricLocation(spec), message, advice, options)],
+  findings: [createFinding(rule, { where: formatMetricLocation(spec), message, advice, ...options })],
   isUnreachable: false,
 });
 
@@ -68,23 +68,21 @@ export const buildPresetSelectedFinding = (
   { name }: PresetSummary,
   { requests }: PresetVariant,
 ): Finding =>
-  createFinding(
-    'preset-auto-selected',
-    formatMetricLocation(spec),
-    `\`preset: auto\` found \`${getSelectorMetricName(requests)}\` and selected the \`${name}\` preset.`,
-    `Set \`preset: ${name}\` to pin it.`,
-  );
+  createFinding('preset-auto-selected', {
+    where: formatMetricLocation(spec),
+    message: `\`preset: auto\` found \`${getSelectorMetricName(requests)}\` and selected the \`${name}\` preset.`,
+    advice: `Set \`preset: ${name}\` to pin it.`,
+  });
 
 const formatMetricsInputSnippet = ({ requests, failures }: PresetVariant): string =>
   `metrics: |\n  - name: errors\n    requests: ${requests}\n    failures: ${failures}`;
 
 export const buildAppCounterSelectedFinding = (spec: PresetSpec, variant: PresetVariant): Finding =>
-  createFinding(
-    'preset-auto-selected',
-    formatMetricLocation(spec),
-    `\`preset: auto\` selected \`${getSelectorMetricName(variant.requests)}\`, which counts stable's requests by status code.`,
-    `To pin the error rate to this counter, set:\n${formatMetricsInputSnippet(variant)}`,
-  );
+  createFinding('preset-auto-selected', {
+    where: formatMetricLocation(spec),
+    message: `\`preset: auto\` selected \`${getSelectorMetricName(variant.requests)}\`, which counts stable's requests by status code.`,
+    advice: `To pin the error rate to this counter, set:\n${formatMetricsInputSnippet(variant)}`,
+  });
 
 const MAX_NAMED_COUNTERS = 5;
 
@@ -116,12 +114,11 @@ export const buildPresetCoversOneProtocolFinding = (
   { name }: PresetSummary,
   calls: 'http' | 'grpc',
 ): Finding =>
-  createFinding(
-    'preset-one-protocol',
-    formatMetricLocation(spec),
-    `The \`${name}\` preset analyses only the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} on these routes.`,
-    `Add a separate metric for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}.`,
-  );
+  createFinding('preset-one-protocol', {
+    where: formatMetricLocation(spec),
+    message: `The \`${name}\` preset analyses only the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} on these routes.`,
+    advice: `Add a separate metric for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}.`,
+  });
 
 export const buildNoLatencyHistogramFinding = (
   spec: PresetSpec,
@@ -135,8 +132,12 @@ export const buildNoLatencyHistogramFinding = (
   const message = `The \`${name}\` preset analyses error rate but not latency: ${reason}`;
   const where = formatMetricLocation(spec);
   if (spec.bound === null)
-    return createFinding('preset-no-latency', where, `${message}.`, advice, { severity: 'warning' });
-  return createFinding('preset-no-latency', where, `${message}. \`bound\` requires a latency histogram.`, advice);
+    return createFinding('preset-no-latency', { where, message: `${message}.`, advice, severity: 'warning' });
+  return createFinding('preset-no-latency', {
+    where,
+    message: `${message}. \`bound\` requires a latency histogram.`,
+    advice,
+  });
 };
 
 export const buildBoundNeedsBucketsFinding = (spec: PresetSpec, { histogram, form }: LatencySpec): Finding => {
@@ -145,12 +146,11 @@ export const buildBoundNeedsBucketsFinding = (spec: PresetSpec, { histogram, for
     form === 'native'
       ? ['is a native histogram', 'make Prometheus keep the classic buckets too (`always_scrape_classic_histograms`)']
       : ['has only `_sum` and `_count`', 'export a histogram with a bucket at that bound'];
-  return createFinding(
-    'preset-no-latency',
-    formatMetricLocation(spec),
-    `\`bound\` needs classic histogram buckets, but stable's \`${name}\` ${state}.`,
-    `Remove \`bound\` to compare mean latency, or ${remedy}.`,
-  );
+  return createFinding('preset-no-latency', {
+    where: formatMetricLocation(spec),
+    message: `\`bound\` needs classic histogram buckets, but stable's \`${name}\` ${state}.`,
+    advice: `Remove \`bound\` to compare mean latency, or ${remedy}.`,
+  });
 };
 
 const SCRAPE_CHECK_ADVICE = 'If no Service has these series, also check that the router is scraped.';

@@ -76,7 +76,7 @@ export const withMetricsGaps = async (
       metrics.push(buildErrorPageMetric(spec, preset, variant, gap.errorPageStatus, target));
       message += ` The rate of ${gap.errorPageStatus}, the default page's status, is therefore compared too. A page with status 200 hides the error.`;
     }
-    findings.push(createFinding(gap.rule, formatMetricLocation(spec), message, gap.advice));
+    findings.push(createFinding(gap.rule, { where: formatMetricLocation(spec), message, advice: gap.advice }));
     prefersAppMetrics ||= gap.prefersAppMetrics === true;
   }
   return { ...resolution, metrics, findings, prefersAppMetrics };

@@ -348,11 +348,10 @@ const checkDuplicateMetricNames = (metrics: readonly MetricSpec[]): readonly Fin
   const names = metrics.map(({ name }) => name);
   const duplicateNames = [...new Set(names.filter((name, index) => names.indexOf(name) !== index))];
   return duplicateNames.map((name) =>
-    createFinding(
-      'metrics-duplicate-name',
-      formatMetricLocation({ name }),
-      'Two metrics have this name.',
-      'Give the preset a different `name`.',
-    ),
+    createFinding('metrics-duplicate-name', {
+      where: formatMetricLocation({ name }),
+      message: 'Two metrics have this name.',
+      advice: 'Give the preset a different `name`.',
+    }),
   );
 };

@@ -26,13 +26,12 @@ const formatRoutersWithHeaderOrCookieMatch = (routers: readonly TrafficRouter[],
 
 /** Reports that canary pods would also serve the testers, whose requests would then influence the canary analysis. */
 const buildPreviewSkewsAnalysisFinding = (cohort: Cohort, reason: string): Finding =>
-  createFinding(
-    'preview-counted',
-    PREVIEW_INPUT,
-    `${reason}, so canary pods would serve requests with ${describeRoutingHeaderOrCookie(cohort)}, and those requests would count in the canary analysis.`,
-    'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
-    { allow: 'counted-preview' },
-  );
+  createFinding('preview-counted', {
+    where: PREVIEW_INPUT,
+    message: `${reason}, so canary pods would serve requests with ${describeRoutingHeaderOrCookie(cohort)}, and those requests would count in the canary analysis.`,
+    advice: 'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
+    allow: 'counted-preview',
+  });
 
 /** Adapts the target's preview to the router's capabilities, and reports an unsupported `preview` or `match`. */
 const applyPreviewOrMatchInput = (
@@ -50,7 +49,10 @@ const applyPreviewOrMatchInput = (
     const reason = `Router \`${router.name}\` cannot match requests by ${describeRoutingHeaderOrCookie(cohort)}.`;
     const advice = `Supported routers: ${formatRoutersWithHeaderOrCookieMatch(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
     const where = spec.match === undefined ? PREVIEW_INPUT : 'match';
-    return { target: targetWithoutPreview, findings: [createFinding('preview-unsupported', where, reason, advice)] };
+    return {
+      target: targetWithoutPreview,
+      findings: [createFinding('preview-unsupported', { where, message: reason, advice })],
+    };
   }
   if (spec.match !== undefined)
     return { target: { ...targetWithoutPreview, preview: { cohort, own: null, match: true } }, findings: [] };
@@ -107,21 +109,19 @@ const applyMirrorInput = (
     return {
       target,
       findings: [
-        createFinding(
-          'mirror-unsupported',
-          'mirror',
-          `Router \`${router.name}\` cannot mirror a percentage of requests.`,
-          `Remove \`mirror\`. Supported routers: ${supportingRouters.join(', ')}.`,
-        ),
+        createFinding('mirror-unsupported', {
+          where: 'mirror',
+          message: `Router \`${router.name}\` cannot mirror a percentage of requests.`,
+          advice: `Remove \`mirror\`. Supported routers: ${supportingRouters.join(', ')}.`,
+        }),
       ],
     };
   }
-  const sideEffectsFinding = createFinding(
-    'mirror-repeated-requests',
-    'mirror',
-    `The new version would receive copies of ${formatWeight(mirror)} of requests and repeat their side effects, including orders and payments.`,
-    'Allow this only if every request is idempotent, or the new version writes to a separate data store.',
-    { allow: 'repeated-requests' },
-  );
+  const sideEffectsFinding = createFinding('mirror-repeated-requests', {
+    where: 'mirror',
+    message: `The new version would receive copies of ${formatWeight(mirror)} of requests and repeat their side effects, including orders and payments.`,
+    advice: 'Allow this only if every request is idempotent, or the new version writes to a separate data store.',
+    allow: 'repeated-requests',
+  });
   return { target: { ...target, mirrors: true }, findings: [sideEffectsFinding] };
 };

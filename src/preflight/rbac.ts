@@ -149,12 +149,11 @@ export const findDeniedPermissions = async (
 };
 
 const buildAnonymousUserFinding = ({ server }: Cluster): Finding =>
-  createFinding(
-    'rbac-anonymous',
-    'kubeconfig',
-    `${server} does not recognize these credentials and treats them as ${ANONYMOUS_USER}.`,
-    'Check that the kubeconfig has a token or client certificate for this cluster.',
-  );
+  createFinding('rbac-anonymous', {
+    where: 'kubeconfig',
+    message: `${server} does not recognize these credentials and treats them as ${ANONYMOUS_USER}.`,
+    advice: 'Check that the kubeconfig has a token or client certificate for this cluster.',
+  });
 
 /**
  * Checks a namespace in which every permission is denied. It may not exist, or may be a typo for one that the
@@ -185,12 +184,11 @@ const checkNamespaceIsMissingOrMisspelt = async (
   };
   const response = await cluster.can([accessReview], signal);
   if (response.kind !== 'ok' || response.value[0] !== true) return null;
-  return createFinding(
-    'rbac-wrong-namespace',
-    `Namespace ${namespace}`,
-    `These credentials have no RBAC permissions in namespace ${namespace}, but do have some in ${nearestName}.`,
-    `Did you mean "${nearestName}"?`,
-  );
+  return createFinding('rbac-wrong-namespace', {
+    where: `Namespace ${namespace}`,
+    message: `These credentials have no RBAC permissions in namespace ${namespace}, but do have some in ${nearestName}.`,
+    advice: `Did you mean "${nearestName}"?`,
+  });
 };
 
 const formatDeniedPermissions = (denied: readonly Permission[]): string => {
@@ -211,17 +209,16 @@ const buildMissingRbacFinding = (
   const grants = groupPermissionsByNamespace(permissionsToGrant, namespace).map(
     ([namespaceName, namespacePermissions]) => formatRoleAndBindingYaml(namespacePermissions, namespaceName, user),
   );
-  return createFinding(
-    'rbac-missing',
-    `Namespace ${deniedByNamespace[0]?.[0] ?? namespace}`,
-    deniedByNamespace
+  return createFinding('rbac-missing', {
+    where: `Namespace ${deniedByNamespace[0]?.[0] ?? namespace}`,
+    message: deniedByNamespace
       .map(
         ([namespaceName, namespacePermissions]) =>
           `Missing RBAC permissions in namespace ${namespaceName} on ${formatDeniedPermissions(namespacePermissions)}.`,
       )
       .join(' '),
-    `${grants.length === 1 ? APPLY_ROLE_ADVICE : APPLY_ROLES_ADVICE}\n${grants.join('---\n')}`,
-  );
+    advice: `${grants.length === 1 ? APPLY_ROLE_ADVICE : APPLY_ROLES_ADVICE}\n${grants.join('---\n')}`,
+  });
 };
 
 interface TargetRbacInput {
@@ -244,12 +241,11 @@ export const checkAutoscalerRbac = async (
   if (first === undefined) return [];
   const names = result.value.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
   return [
-    createFinding(
-      'rbac-autoscaler',
-      first.resource,
-      `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
-      `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.value, namespace, await readAuthenticatedUser(cluster, signal))}`,
-    ),
+    createFinding('rbac-autoscaler', {
+      where: first.resource,
+      message: `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
+      advice: `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.value, namespace, await readAuthenticatedUser(cluster, signal))}`,
+    }),
   ];
 };
 

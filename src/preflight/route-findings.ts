@@ -25,7 +25,11 @@ export const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding => {
 };
 
 export const buildUnlistedKindsFinding = (unlisted: string): Finding =>
-  createFinding('route-kinds-unlisted', 'route', unlisted, 'Set `route: KIND/NAME` to skip route discovery.');
+  createFinding('route-kinds-unlisted', {
+    where: 'route',
+    message: unlisted,
+    advice: 'Set `route: KIND/NAME` to skip route discovery.',
+  });
 
 export const buildAmbiguousRouteFinding = (
   candidates: readonly RouteCandidate[],
@@ -38,12 +42,11 @@ export const buildAmbiguousRouteFinding = (
     .join('');
   const prefixAdvice = duplicatesText === '' ? '' : ' Use the prefix of the controller that serves it.';
   const unlistedNote = unlisted === null ? '' : ` ${unlisted}`;
-  return createFinding(
-    'route-ambiguous',
-    'route',
-    `Several routes point to Service ${service.name}: ${names}.${duplicatesText}${prefixAdvice}${unlistedNote}`,
-    formatRouteInputAdvice(candidates),
-  );
+  return createFinding('route-ambiguous', {
+    where: 'route',
+    message: `Several routes point to Service ${service.name}: ${names}.${duplicatesText}${prefixAdvice}${unlistedNote}`,
+    advice: formatRouteInputAdvice(candidates),
+  });
 };
 
 const formatRouteName = ({ prefix, ref }: RouteCandidate): string => `${prefix}/${ref.name}`;
@@ -123,12 +126,11 @@ export const buildNoRouteFinding = async (
   ]);
   if (otherNamespaceRoutes.length > 0) {
     const message = `No route in namespace ${service.namespace} points to Service ${service.name}, but ${otherNamespaceRoutes.length === 1 ? 'a route in another namespace does' : 'routes in other namespaces do'}.`;
-    return createFinding(
-      'route-none-found',
-      'route',
+    return createFinding('route-none-found', {
+      where: 'route',
       message,
-      `List the routes to split:\nroute: |\n${otherNamespaceRoutes.map((line) => `  ${line}`).join('\n')}`,
-    );
+      advice: `List the routes to split:\nroute: |\n${otherNamespaceRoutes.map((line) => `  ${line}`).join('\n')}`,
+    });
   }
   const clauses = [`No route points to Service ${service.name}.`];
   if (unlisted !== null) clauses.push(unlisted);
@@ -144,11 +146,10 @@ export const buildNoRouteFinding = async (
     clauses.push(`${evidence}, but ${route.why}`);
     workarounds.push(`${route.name}: ${route.wayOut}`);
   }
-  return createFinding(
-    'route-none-found',
-    'route',
-    clauses.map(toSentence).join(' '),
-    workarounds.map(toSentence).join(' '),
-    unlisted === null ? {} : { code: 'forbidden' },
-  );
+  return createFinding('route-none-found', {
+    where: 'route',
+    message: clauses.map(toSentence).join(' '),
+    advice: workarounds.map(toSentence).join(' '),
+    ...(unlisted === null ? {} : { code: 'forbidden' }),
+  });
 };

@@ -84,13 +84,12 @@ const reportUnreadableKinds = (
     ? 'To run these checks, grant `list` on those kinds. `command: plan` prints the full Role.'
     : 'To run these checks, try again when the API server answers.';
   return [
-    createFinding(
-      'rbac-unreadable',
-      'cluster',
-      `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`,
+    createFinding('rbac-unreadable', {
+      where: 'cluster',
+      message: `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`,
       advice,
-      isNote ? { severity: 'note' } : {},
-    ),
+      ...(isNote ? { severity: 'note' } : {}),
+    }),
   ];
 };
 

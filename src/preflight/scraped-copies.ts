@@ -122,5 +122,5 @@ export const withCanaryMonitorsAndMetricsServices = async (
   if (reason === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;
-  return { target, findings: [createFinding('scrape-copy-refused', where, message)] };
+  return { target, findings: [createFinding('scrape-copy-refused', { where, message })] };
 };

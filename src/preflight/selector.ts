@@ -38,12 +38,11 @@ export const fallBackToSelectorSwitch = (
   const steps = spec.steps.map((step) => (step.weight < ALL_TRAFFIC ? { ...step, weight: 0 } : step));
   const { until } = spec.conduct;
   if (until?.kind === 'weight' && !steps.some(({ weight }) => weight === until.weight)) return null;
-  const note = createFinding(
-    'selector-chosen',
-    'route',
-    `${routeFinding.message} Blue-green switches the Service's selector instead, from 0% to 100% in one step.`,
-    'Set `route: selector` to skip route discovery.',
-  );
+  const note = createFinding('selector-chosen', {
+    where: 'route',
+    message: `${routeFinding.message} Blue-green switches the Service's selector instead, from 0% to 100% in one step.`,
+    advice: 'Set `route: selector` to skip route discovery.',
+  });
   return { spec: { ...spec, route: { kind: 'selector' }, steps }, note };
 };
 
@@ -98,13 +97,15 @@ export const checkSelectorSwitchInputs = (
     if (metric.endpoint !== undefined || !isMetricSelectedByService(metric)) continue;
     const message = `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`;
     const advice = 'Select by `{{pods}}` or `{{deployment}}`.';
-    findings.push(createFinding('selector-metric-by-service', formatMetricLocation(metric), message, advice));
+    findings.push(
+      createFinding('selector-metric-by-service', { where: formatMetricLocation(metric), message, advice }),
+    );
   }
   if (conduct.onFailure === 'hold') {
     const message =
       'A selector switch closes no connections, so their clients stay on a failed canary for as long as its pods are held.';
     const advice = 'Remove `on-failure: hold` if clients keep their connections to the Service open.';
-    findings.push(createFinding('selector-hold-keeps-connections', 'on-failure', message, advice));
+    findings.push(createFinding('selector-hold-keeps-connections', { where: 'on-failure', message, advice }));
   }
   return findings;
 };

@@ -119,23 +119,23 @@ export const runSmokeTestsOnStable = async (
 ): Promise<readonly Finding[]> => {
   if (smoke.length < spec.smoke.length)
     return [
-      createFinding(
-        'check-no-port',
-        'checks',
-        'The check has no port. There is no Service, and the containers do not declare a port.',
-        'Set `port` next to `path`.',
-      ),
+      createFinding('check-no-port', {
+        where: 'checks',
+        message: 'The check has no port. There is no Service, and the containers do not declare a port.',
+        advice: 'Set `port` next to `path`.',
+      }),
     ];
   if (smoke.length === 0) return [];
   const outcome = await runSmokeTests({ cluster, workload, clock }, { target, smoke }, 'stable', cache, signal);
   if (outcome.kind === 'passed') return [];
-  const failureFinding = createFinding(
-    'check-fails-on-stable',
-    'checks',
-    outcome.kind === 'failed'
-      ? `A check also fails on stable: ${outcome.why}`
-      : `The checks could not be run against stable: ${outcome.why}`,
-    'Ignore this if only the new version is expected to pass. Otherwise fix the check, or the canary will be rolled back.',
-  );
+  const failureFinding = createFinding('check-fails-on-stable', {
+    where: 'checks',
+    message:
+      outcome.kind === 'failed'
+        ? `A check also fails on stable: ${outcome.why}`
+        : `The checks could not be run against stable: ${outcome.why}`,
+    advice:
+      'Ignore this if only the new version is expected to pass. Otherwise fix the check, or the canary will be rolled back.',
+  });
   return [withRollbackRisk(failureFinding, 'check')];
 };

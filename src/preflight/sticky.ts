@@ -10,21 +10,20 @@ const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly 
   const supportingRouters = routers
     .filter(({ sticky }) => sticky !== undefined)
     .map(({ name, sticky }) => `\`${name}\` (${sticky})`);
-  return createFinding(
-    'sticky-unsupported',
-    'sticky',
-    `Router \`${router.name}\` does not support \`sticky\`.`,
-    `Remove \`sticky\`. Supported routers: ${supportingRouters.join(', ')}.`,
-  );
+  return createFinding('sticky-unsupported', {
+    where: 'sticky',
+    message: `Router \`${router.name}\` does not support \`sticky\`.`,
+    advice: `Remove \`sticky\`. Supported routers: ${supportingRouters.join(', ')}.`,
+  });
 };
 
 const buildStickyInPlaceUpdateFinding = (): Finding =>
-  createFinding(
-    'sticky-update-in-place',
-    'sticky',
-    'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.',
-    'Remove `promote-at` to move all clients to the canary first.',
-  );
+  createFinding('sticky-update-in-place', {
+    where: 'sticky',
+    message:
+      'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.',
+    advice: 'Remove `promote-at` to move all clients to the canary first.',
+  });
 
 export const withStickyCookie = (
   target: UnroutedTarget,

@@ -45,7 +45,10 @@ const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSam
 const buildSuspectQueryFinding = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
   const { severity, message, advice, when } = check;
   const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
-  return createFinding(rule, formatMetricLocation(metric), `${state} ${message}`, advice, {
+  return createFinding(rule, {
+    where: formatMetricLocation(metric),
+    message: `${state} ${message}`,
+    advice,
     severity,
     code: 'invalid-config',
     allow,

@@ -14,7 +14,7 @@ const checkMutableImageTag = (spec: Spec): readonly Finding[] => {
   if (image === undefined) return [];
   const message = `If ${image} was pushed again, that build was NOT released.`;
   const advice = 'Give each build a unique tag, such as the commit SHA, or use its digest.';
-  return [createFinding('image-mutable-tag', 'image', message, advice)];
+  return [createFinding('image-mutable-tag', { where: 'image', message, advice })];
 };
 
 /**

@@ -100,12 +100,11 @@ export const checkUnsupportedMesh = async (
   const installedMesh = meshKinds.find((_, index) => (response.value[index]?.length ?? 0) > 0);
   if (installedMesh === undefined) return null;
   const { route, kind, affectedRoute } = installedMesh;
-  return createFinding(
-    'route-mesh-unsupported',
-    formatObjectRef(affectedRoute),
-    `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.why}.`,
-    `${toSentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
-  );
+  return createFinding('route-mesh-unsupported', {
+    where: formatObjectRef(affectedRoute),
+    message: `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.why}.`,
+    advice: `${toSentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
+  });
 };
 
 /**
@@ -122,12 +121,11 @@ export const checkRouteInUnsupportedGroup = async (
       const response = await cluster.list(createListRef(type, namespace), signal);
       if (response.kind !== 'ok' || !response.value.some(({ metadata }) => metadata.name === name)) continue;
       const where = `${kind} ${namespace}/${name}`;
-      return createFinding(
-        'route-group-unsupported',
+      return createFinding('route-group-unsupported', {
         where,
-        `${where} belongs to API group ${getApiGroup(type)}, and ${route.why}.`,
-        toSentence(route.wayOut),
-      );
+        message: `${where} belongs to API group ${getApiGroup(type)}, and ${route.why}.`,
+        advice: toSentence(route.wayOut),
+      });
     }
   return null;
 };

@@ -309,13 +309,13 @@ const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: StableSa
 };
 
 const buildCounterIsGaugeFinding = (metric: EvidenceSpec, key: string): Finding =>
-  createFinding(
-    'counter-is-gauge',
-    formatMetricLocation(metric),
-    `\`${key}\` does not select counters. Stable's series dropped repeatedly to values well above 0 in the last 15 minutes, like a gauge or a recorded rate.`,
-    'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).',
-    { allow: METRIC_ALLOWANCES.gauge },
-  );
+  createFinding('counter-is-gauge', {
+    where: formatMetricLocation(metric),
+    message: `\`${key}\` does not select counters. Stable's series dropped repeatedly to values well above 0 in the last 15 minutes, like a gauge or a recorded rate.`,
+    advice:
+      'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).',
+    allow: METRIC_ALLOWANCES.gauge,
+  });
 
 /** Removes a metric's `stableChecks`, which only pre-flight needs and which are not saved in the plan. */
 const withoutPreflightOnlyMetricFields = (metric: MetricSpec): MetricSpec => {

@@ -16,17 +16,16 @@ export const checkNamespaceExists = async (
   if (response.kind !== 'missing') return null;
   const namespaceList = await cluster.list(createListRef(NAMESPACE, ''), signal);
   const names = namespaceList.kind === 'ok' ? namespaceList.value.map(({ metadata }) => metadata.name) : [];
-  return createFinding(
-    'namespace-missing',
-    `Namespace ${namespace}`,
-    `Namespace ${namespace} does not exist.`,
-    formatNameSuggestion(
+  return createFinding('namespace-missing', {
+    where: `Namespace ${namespace}`,
+    message: `Namespace ${namespace} does not exist.`,
+    advice: formatNameSuggestion(
       namespace,
       names,
       'The cluster',
       'Check `namespace`, and that the kubeconfig points to the right cluster.',
     ),
-  );
+  });
 };
 
 /**

@@ -90,13 +90,12 @@ const buildMissingReferenceFindings = async (
   return missing.map((reference) => {
     const { kind, name, where } = reference;
     if (kind === 'Secret' && usesSecretsStoreCsi(source.template)) return buildCsiSecretFinding(reference, source);
-    return createFinding(
-      'reference-missing',
-      `${describeTemplateSource(source)}: ${where}`,
-      `${kind} ${source.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
-      formatMissingReferenceAdvice(reference, source, names.get(kind) ?? []),
-      getMissingReferenceReasonCode(source),
-    );
+    return createFinding('reference-missing', {
+      where: `${describeTemplateSource(source)}: ${where}`,
+      message: `${kind} ${source.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
+      advice: formatMissingReferenceAdvice(reference, source, names.get(kind) ?? []),
+      ...getMissingReferenceReasonCode(source),
+    });
   });
 };
 
@@ -110,13 +109,12 @@ const usesSecretsStoreCsi = (template: Json): boolean =>
   );
 
 const buildCsiSecretFinding = ({ name, where }: ConfigReference, source: TemplateSource): Finding =>
-  createFinding(
-    'reference-csi-secret',
-    `${describeTemplateSource(source)}: ${where}`,
-    `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
-    "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.",
-    getMissingReferenceReasonCode(source),
-  );
+  createFinding('reference-csi-secret', {
+    where: `${describeTemplateSource(source)}: ${where}`,
+    message: `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
+    advice: "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.",
+    ...getMissingReferenceReasonCode(source),
+  });
 
 const formatApplyBeforeReleaseAdvice = ({ file }: Manifest, { line }: ManifestObject): string =>
   `It is defined in ${file} on line ${line}. Apply it before the release, because only the Deployment is taken from that file.`;
@@ -176,15 +174,15 @@ const checkConfigMapKeys = ({ reference, response }: ReferenceLookup, source: Te
   if (missingKeys.length === 0) return [];
   const similarName = findSimilarName(missingKeys[0] ?? '', existingKeys);
   return [
-    createFinding(
-      'reference-key-missing',
-      `${describeTemplateSource(source)}: ${reference.where}`,
-      `ConfigMap ${source.namespace}/${reference.name} has no key ${missingKeys.join(', ')}, and the new version's pods cannot start without it.`,
-      similarName === null
-        ? `Available keys: ${existingKeys.slice(0, 10).join(', ') || 'none'}.`
-        : `Did you mean ${similarName}?`,
-      getMissingReferenceReasonCode(source),
-    ),
+    createFinding('reference-key-missing', {
+      where: `${describeTemplateSource(source)}: ${reference.where}`,
+      message: `ConfigMap ${source.namespace}/${reference.name} has no key ${missingKeys.join(', ')}, and the new version's pods cannot start without it.`,
+      advice:
+        similarName === null
+          ? `Available keys: ${existingKeys.slice(0, 10).join(', ') || 'none'}.`
+          : `Did you mean ${similarName}?`,
+      ...getMissingReferenceReasonCode(source),
+    }),
   ];
 };
 
@@ -193,12 +191,11 @@ const reportUncheckedReferences = (references: readonly ConfigReference[]): read
   const names = references.slice(0, 10).map(({ kind, name }) => `${kind} ${name}`);
   const omittedText = references.length > names.length ? `, and ${references.length - names.length} more` : '';
   return [
-    createFinding(
-      'reference-unchecked',
-      'cluster',
-      `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${omittedText}.`,
-      'Grant `get` on them. For Secrets, only the metadata is requested.',
-    ),
+    createFinding('reference-unchecked', {
+      where: 'cluster',
+      message: `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${omittedText}.`,
+      advice: 'Grant `get` on them. For Secrets, only the metadata is requested.',
+    }),
   ];
 };
 

@@ -38,12 +38,17 @@ const buildWeightGranularityFinding = (
   const reason = why.replace(/\.$/, '');
   if (isFineWeightAllowed) {
     const message = `Keeping ${fineWeights.map(formatWeight).join(', ')}: ${reason}.`;
-    return createFinding('weight-granularity', 'weights', message, null, { allow, severity: 'error' });
+    return createFinding('weight-granularity', { where: 'weights', message, allow, severity: 'error' });
   }
   const changes = fineWeights.map(
     (weight) => `${formatWeight(weight)} is rounded to ${formatWeight(roundToRouterWeight(weight, granularity))}`,
   );
-  return createFinding('weight-granularity', 'weights', `Weight ${changes.join(', ')}: ${reason}.`, advice, { allow });
+  return createFinding('weight-granularity', {
+    where: 'weights',
+    message: `Weight ${changes.join(', ')}: ${reason}.`,
+    advice,
+    allow,
+  });
 };
 
 /**

@@ -89,45 +89,43 @@ const skipBrokenWorkflowsOnRollback = (
   };
 };
 
-const NO_TOKEN_FINDING = createFinding(
-  'workflow-no-token',
-  'checks',
-  'Starting a workflow requires a token, but `github-token` is empty.',
-  "Remove `github-token` to use the job's own token.",
-);
+const NO_TOKEN_FINDING = createFinding('workflow-no-token', {
+  where: 'checks',
+  message: 'Starting a workflow requires a token, but `github-token` is empty.',
+  advice: "Remove `github-token` to use the job's own token.",
+});
 
 const buildWorkflowPermissionFinding = (reason: string): Finding =>
-  createFinding(
-    'workflow-permission',
-    'checks',
-    `The job's token is not allowed to start workflows: ${reason}`,
-    "Add `actions: write` to the job's existing `permissions`.",
-  );
+  createFinding('workflow-permission', {
+    where: 'checks',
+    message: `The job's token is not allowed to start workflows: ${reason}`,
+    advice: "Add `actions: write` to the job's existing `permissions`.",
+  });
 
 const checkWorkflowCanBeDispatched = ({ file }: WorkflowCheck, lookup: WorkflowLookupResult): readonly Finding[] => {
   const where = getWorkflowPath(file);
   if (lookup.kind === 'missing') {
     const message = `The workflow is not on the default branch, so GitHub cannot dispatch it.${formatWorkflowSuggestion(file, lookup.others)}`;
     const advice = 'Merge it into the default branch first, or use an existing workflow.';
-    return [createFinding('workflow-missing', where, message, advice)];
+    return [createFinding('workflow-missing', { where, message, advice })];
   }
   if (lookup.kind === 'unknown') {
     if (lookup.ref === null) {
       const message = `Could not determine which branch the workflow would run on: ${lookup.why}`;
-      return [createFinding('workflow-ref-unknown', where, message, 'Re-run the job.')];
+      return [createFinding('workflow-ref-unknown', { where, message, advice: 'Re-run the job.' })];
     }
     const message = `Could not check whether the workflow can be started: ${lookup.why}`;
-    return [createFinding('workflow-unchecked', where, message)];
+    return [createFinding('workflow-unchecked', { where, message })];
   }
   const findings: Finding[] = [];
   if (lookup.isDisabled) {
     const advice = "Enable it in the repository's Actions tab.";
-    findings.push(createFinding('workflow-disabled', where, 'The workflow is disabled.', advice));
+    findings.push(createFinding('workflow-disabled', { where, message: 'The workflow is disabled.', advice }));
   }
   if (lookup.file === null) {
     const message = 'The workflow file could not be read, so its trigger and inputs were not checked.';
     const advice = "Add `contents: read` to the job's `permissions`.";
-    findings.push(createFinding('workflow-unchecked', where, message, advice));
+    findings.push(createFinding('workflow-unchecked', { where, message, advice }));
   } else {
     findings.push(...checkDispatchTrigger(lookup.file, lookup.ref, where));
   }
@@ -143,12 +141,11 @@ const formatWorkflowSuggestion = (file: string, existingFiles: readonly string[]
 const checkDispatchTrigger = ({ inputs }: WorkflowFile, ref: string, where: string): readonly Finding[] => {
   if (inputs === null)
     return [
-      createFinding(
-        'workflow-no-dispatch',
+      createFinding('workflow-no-dispatch', {
         where,
-        `The workflow has no \`workflow_dispatch\` trigger on \`${ref}\`.`,
-        'Add `workflow_dispatch:` under `on:`.',
-      ),
+        message: `The workflow has no \`workflow_dispatch\` trigger on \`${ref}\`.`,
+        advice: 'Add `workflow_dispatch:` under `on:`.',
+      }),
     ];
   const unprovidedInputs = inputs
     .filter(({ name, isNeeded }) => isNeeded && !PROVIDED_INPUT_NAMES.includes(name))
@@ -156,7 +153,11 @@ const checkDispatchTrigger = ({ inputs }: WorkflowFile, ref: string, where: stri
   if (unprovidedInputs.length === 0) return [];
   const message = `The workflow requires inputs that a rollout does not provide: ${unprovidedInputs.join(', ')}. A rollout provides ${PROVIDED_INPUT_NAMES.join(', ')}.`;
   return [
-    createFinding('workflow-required-inputs', where, message, 'Give them a `default`, or remove `required: true`.'),
+    createFinding('workflow-required-inputs', {
+      where,
+      message,
+      advice: 'Give them a `default`, or remove `required: true`.',
+    }),
   ];
 };
 
@@ -175,14 +176,14 @@ const suggestWorkflowImprovements = (
   if (!names.some((name) => PROVIDED_INPUT_NAMES.includes(name))) {
     const message = 'The workflow has no input that identifies the canary or its weight.';
     const advice = `Declare the \`inputs\` that it needs: ${PROVIDED_INPUT_NAMES.join(', ')}.`;
-    findings.push(createFinding('workflow-no-inputs', getWorkflowPath(file), message, advice));
+    findings.push(createFinding('workflow-no-inputs', { where: getWorkflowPath(file), message, advice }));
   }
   const hasCheckIdInRunName = names.includes('check-id') && /inputs\.check-id\b/.test(workflowFile.runName);
   if (github.needsRunName && !hasCheckIdInRunName) {
     const message =
       'GitHub Enterprise Server 3.19 and earlier do not return the ID of a dispatched run, so the run can only be found by name.';
     const advice = 'Declare the `check-id` input, and include it in `run-name`.';
-    findings.push(createFinding('workflow-run-name', getWorkflowPath(file), message, advice));
+    findings.push(createFinding('workflow-run-name', { where: getWorkflowPath(file), message, advice }));
   }
   return findings;
 };

@@ -225,11 +225,11 @@ const hasErrorForMetric = ({ findings }: ProviderCheckResult, metric: string): b
   );
 
 const buildFallbackToPrometheusFinding = ({ metric }: BoundQuery): Finding =>
-  createFinding(
-    'scrape-fallback',
-    formatMetricFindingLocation({ metric }),
-    'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
-  );
+  createFinding('scrape-fallback', {
+    where: formatMetricFindingLocation({ metric }),
+    message:
+      'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
+  });
 
 /**
  * How often Prometheus is polled for counters while pods are also scraped directly. It is the same as when Prometheus

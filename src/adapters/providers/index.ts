@@ -97,12 +97,11 @@ export const listMetricsProviderNotices = (
 };
 
 const buildPodsProxyPermissionFinding = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
-  createFinding(
-    'scrape-proxy-permission',
+  createFinding('scrape-proxy-permission', {
     where,
-    `If the runner cannot reach pod IPs, scraping needs the RBAC permission \`get\` on \`pods/proxy\`. It allows any GET on any port of every pod in the namespace ${namespace}. The action requests only the configured port and path.`,
-    'Grant it to a dedicated ServiceAccount, or use a runner that can reach pod IPs.',
-  );
+    message: `If the runner cannot reach pod IPs, scraping needs the RBAC permission \`get\` on \`pods/proxy\`. It allows any GET on any port of every pod in the namespace ${namespace}. The action requests only the configured port and path.`,
+    advice: 'Grant it to a dedicated ServiceAccount, or use a runner that can reach pod IPs.',
+  });
 
 export interface MetricsProviderOptions {
   readonly http: Http;

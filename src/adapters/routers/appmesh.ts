@@ -196,21 +196,20 @@ const checkVirtualNodeSettings = (stable: KubeObject, canary: KubeObject, ref: O
   );
   if (fields.length === 0) return [];
   return [
-    createFinding(
-      'appmesh-node-mismatch',
-      formatObjectRef(ref),
-      `${formatObjectRef(ref)} differs from VirtualNode ${stable.metadata.name} in ${fields.join(', ')}`,
-      'Use the same settings so that both versions are comparable.',
-    ),
+    createFinding('appmesh-node-mismatch', {
+      where: formatObjectRef(ref),
+      message: `${formatObjectRef(ref)} differs from VirtualNode ${stable.metadata.name} in ${fields.join(', ')}`,
+      advice: 'Use the same settings so that both versions are comparable.',
+    }),
   ];
 };
 
-const endOfSupportFinding = createFinding(
-  'router-end-of-life',
-  'route',
-  'AWS App Mesh reached end of support on 2026-09-30. Weights take effect only while its control plane still responds',
-  'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
-);
+const endOfSupportFinding = createFinding('router-end-of-life', {
+  where: 'route',
+  message:
+    'AWS App Mesh reached end of support on 2026-09-30. Weights take effect only while its control plane still responds',
+  advice: 'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
+});
 
 const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
   const canaryRef = buildVirtualNodeRef(target, target.canaryService);
@@ -218,12 +217,11 @@ const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated
   const canaryNode = getCachedObject(cache, canaryRef);
   if (canaryNode === null) {
     return [
-      createFinding(
-        'appmesh-node-missing',
-        formatObjectRef(canaryRef),
-        `${formatObjectRef(canaryRef)} does not exist. Canary pods need it for sidecar injection`,
-        `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${canaryRef.name}.`,
-      ),
+      createFinding('appmesh-node-missing', {
+        where: formatObjectRef(canaryRef),
+        message: `${formatObjectRef(canaryRef)} does not exist. Canary pods need it for sidecar injection`,
+        advice: `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${canaryRef.name}.`,
+      }),
     ];
   }
   const stableRef = buildVirtualNodeRef(target, target.service);

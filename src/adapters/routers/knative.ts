@@ -319,7 +319,7 @@ const checkKnativeService: TrafficRouter['check'] = (cache, target) => {
   if (!route.ok) {
     const where = target.routes.map(formatObjectRef).join(', ');
     const exists = target.routes.some((ref) => getCachedObject(cache, ref) !== null);
-    return [createFinding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
+    return [createFinding(exists ? 'route-unreadable' : 'route-missing', { where, message: route.problem })];
   }
   if (isRouteAnnotatedByThisRollout(route.value, target)) return checkRouteMetadata(route.value);
   return [...checkRouteMetadata(route.value), ...checkTrafficBeforeRollout(route.value, target)];

@@ -77,7 +77,7 @@ const formatNotAdmittedMessage = (route: WeightedRoute, { router, admitted }: Ro
 const checkRouteAdmitted = (route: WeightedRoute): readonly Finding[] => {
   const admissions = listRouterAdmissions(route);
   const buildNotAcceptedFinding = (message: string): Finding =>
-    createFinding('route-not-accepted', formatObjectRef(route.ref), message);
+    createFinding('route-not-accepted', { where: formatObjectRef(route.ref), message });
   if (admissions.length === 0)
     return [
       buildNotAcceptedFinding(`no router has admitted ${formatObjectRef(route.ref)}. Check that a router serves it`),

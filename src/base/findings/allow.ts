@@ -56,5 +56,10 @@ export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: rea
   ];
   return allow
     .filter((entry) => !isListedInAllowInput(entry, knownNames))
-    .map((entry) => createFinding('allow-unused', 'allow', `\`${entry}\` does not match any finding in this run.`));
+    .map((entry) =>
+      createFinding('allow-unused', {
+        where: 'allow',
+        message: `\`${entry}\` does not match any finding in this run.`,
+      }),
+    );
 };

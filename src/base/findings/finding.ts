@@ -69,16 +69,30 @@ export interface Finding {
   readonly routeAffinity?: RouteAffinity;
 }
 
-/** Creates a finding with the severity and reason code from the rule catalog, unless `overrides` replaces them. */
-export const createFinding = (
-  rule: RuleId,
-  where: string,
-  message: string,
-  advice: string | null = null,
-  overrides: Partial<Omit<Finding, 'rule' | 'where' | 'message' | 'advice'>> = {},
-): Finding => {
+/** The text of a finding. Optional fields such as `severity` override the defaults from the rule catalog. */
+export type FindingDetails = Pick<Finding, 'where' | 'message'> & Partial<Omit<Finding, 'rule'>>;
+
+/** Raises a finding. Findings are shown in the order in which they are reported. */
+export type ReportFinding = (rule: RuleId, details: FindingDetails) => void;
+
+/** Creates the finding that a function returns in place of its result. A check calls `report` instead. */
+export const createFinding = (rule: RuleId, { where, message, advice = null, ...rest }: FindingDetails): Finding => {
   const { severity, code }: FindingDefinition = RULE_CATALOG[rule];
-  return { rule, severity, code, where, message, advice, ...overrides };
+  return { rule, severity, code, where, message, advice, ...rest };
+};
+
+/** Returns a `report` function that appends to `findings`. */
+export const reportTo =
+  (findings: Finding[]): ReportFinding =>
+  (rule, details) => {
+    findings.push(createFinding(rule, details));
+  };
+
+/** Calls `check`, and returns the findings that it reported. */
+export const collectFindings = (check: (report: ReportFinding) => void): readonly Finding[] => {
+  const findings: Finding[] = [];
+  check(reportTo(findings));
+  return findings;
 };
 
 export const hasErrors = (findings: readonly Finding[]): boolean =>

@@ -13,7 +13,7 @@ export const formatConfigPosition = ({ file, line, column }: Position): string =
 };
 
 export const createConfigFinding = (rule: RuleId, at: Position, message: string): ConfigFinding => ({
-  ...createFinding(rule, formatConfigPosition(at), message),
+  ...createFinding(rule, { where: formatConfigPosition(at), message }),
   rule,
   at,
 });

@@ -25,7 +25,10 @@ export const buildKubeconfigRejection = (problem: {
   readonly message: string;
   readonly advice?: string;
 }): RunOutcome =>
-  buildRejectionFromFindings([createFinding(problem.rule, 'kubeconfig', problem.message, problem.advice)], null);
+  buildRejectionFromFindings(
+    [createFinding(problem.rule, { where: 'kubeconfig', message: problem.message, advice: problem.advice ?? null })],
+    null,
+  );
 
 /** Rejects a run because of errors in the inputs or the config file. */
 export const buildInvalidConfigRejection = (findings: readonly ConfigFinding[]): RunOutcome => {

@@ -117,7 +117,7 @@ export const checkOtherEnvironments = (
   if (currentEnvironment === '' && environments.length > 0 && !isControlCommand(command)) {
     const names = formatBacktickList(environments.map(({ name }) => name));
     const message = `\`environment\` is not set, so the config file's overrides for ${names} do not apply`;
-    warnings.push(createFinding('environment-not-chosen', 'environment', message));
+    warnings.push(createFinding('environment-not-chosen', { where: 'environment', message }));
   }
   if (command === 'run' || command === 'plan') return { issues, warnings };
   return { issues: [], warnings: [...warnings, ...issues.map(downgradeToWarning)] };

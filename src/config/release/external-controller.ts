@@ -61,11 +61,10 @@ export const readExternalControllerSettings = (
  * The warning for a release without `metrics`. It does not apply under Flagger or Argo Rollouts, which run their own
  * analysis.
  */
-export const NO_METRICS_WARNING = createFinding(
-  'metrics-not-configured',
-  'metrics',
-  'No `metrics` are configured, so canary analysis only checks pod readiness',
-);
+export const NO_METRICS_WARNING = createFinding('metrics-not-configured', {
+  where: 'metrics',
+  message: 'No `metrics` are configured, so canary analysis only checks pod readiness',
+});
 
 export const buildFlaggerOrArgoCommandSettings = (
   reader: ConfigReader,

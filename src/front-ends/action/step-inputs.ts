@@ -56,7 +56,7 @@ export const withActionInputs = (run: WorkflowStep): WorkflowStep => {
     const message = createCredentialRedactor({ inputs: values, unknownInputs: ignoredNames, file: null })(
       formatIgnoredInputsWarning(ignoredNames),
     );
-    run.log.warning(formatFindingWithPosition(createFinding('input-ignored', '', message)));
+    run.log.warning(formatFindingWithPosition(createFinding('input-ignored', { where: '', message })));
   }
   return step;
 };

@@ -1,7 +1,6 @@
 // Builds a pre-flight check from the Kubernetes kinds that it needs to list, and a function that reports findings.
 
-import type { RuleId } from '../../base/findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
 import {
   createListRef,
   getApiGroup,
@@ -18,12 +17,6 @@ export interface CheckContext extends RuleContext {
   /** The objects that pre-flight has read for the workload, the router and all cluster checks. */
   readonly cache: ObjectCache;
 }
-
-/** The text of a finding. Optional fields such as `severity` override the defaults from the rule catalog. */
-export type FindingDetails = Pick<Finding, 'where' | 'message'> & Partial<Omit<Finding, 'rule'>>;
-
-/** Adds a finding to the result of a cluster check. Findings are shown in the order in which they are reported. */
-export type ReportFinding = (rule: RuleId, details: FindingDetails) => void;
 
 /** A Kubernetes kind whose objects a pre-flight check lists in the Deployment's namespace. */
 export interface ListedKind {
@@ -79,15 +72,6 @@ export const defineRule = ({
     return collectFindings((report) => check(context, report, ...objectLists));
   },
 });
-
-/** Calls `check`, and returns the findings that it reported. */
-export const collectFindings = (check: (report: ReportFinding) => void): readonly Finding[] => {
-  const findings: Finding[] = [];
-  check((rule, { where, message, advice = null, ...overrides }) => {
-    findings.push(createFinding(rule, where, message, advice, overrides));
-  });
-  return findings;
-};
 
 /** Returns the objects of a kind in the Deployment's namespace, or null if that kind was not read. */
 export const findListedObjects = ({ cache, target }: CheckContext, kind: ResourceKind): readonly KubeObject[] | null =>

@@ -10,11 +10,11 @@ export const checkWorkflowRunOrder = (run: RunAttempt, newerRun: RunAttempt, whe
   switch (classifyWorkflowRunOrder(run, newerRun)) {
     case 'late': {
       const message = `This run (${thisRunText}) was superseded by ${newerRunText} of the same workflow, so its older version was not released`;
-      return createFinding('run-order', where, message, 'To release it anyway, re-run this job');
+      return createFinding('run-order', { where, message, advice: 'To release it anyway, re-run this job' });
     }
     case 'deliberate': {
       const message = `This run (${thisRunText}) is older than ${newerRunText}, so it replaces the newer version with an older one.`;
-      return createFinding('run-order', where, message, null, { severity: 'warning' });
+      return createFinding('run-order', { where, message, severity: 'warning' });
     }
     case 'in-order':
       return null;

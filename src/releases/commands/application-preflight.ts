@@ -99,12 +99,11 @@ const checkMembersHaveOwnServices = (members: readonly ReadyPreflight[]): readon
   return [...Map.groupBy(targets, ({ service }) => service)]
     .filter(([, sharers]) => sharers.length > 1)
     .map(([service, sharers]) =>
-      createFinding(
-        'deployments-share-service',
-        'deployment',
-        `Service ${service} selects ${sharers.map(({ deployment }) => deployment).join(' and ')}, so their canaries cannot get separate weights`,
-        'Name only one of them, or give each its own Service',
-      ),
+      createFinding('deployments-share-service', {
+        where: 'deployment',
+        message: `Service ${service} selects ${sharers.map(({ deployment }) => deployment).join(' and ')}, so their canaries cannot get separate weights`,
+        advice: 'Name only one of them, or give each its own Service',
+      }),
     );
 };
 

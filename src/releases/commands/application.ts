@@ -55,7 +55,7 @@ export const loadHelmChartOrManifests = async (
     const helmNamespace = helm.value.command.namespace;
     if (helmNamespace !== null && helmNamespace !== namespace) {
       const message = `\`helm\` is for the namespace ${helmNamespace}, and \`namespace\` is ${namespace}`;
-      return reject([createFinding('helm-arguments', 'helm', message, 'Remove one of them')]);
+      return reject([createFinding('helm-arguments', { where: 'helm', message, advice: 'Remove one of them' })]);
     }
     const rejection = await recoverPendingHelmRelease(input, helm.value, subject);
     if (rejection !== null) return problem(rejection);
@@ -204,7 +204,9 @@ export const runReleaseWithoutCanary = async (
 
   const reportLeftOver = (note: string): void => {
     const [message = '', ...command] = note.split('\n');
-    findings.push(createFinding('application-left-over', planned.plan.via, message, command.join('\n') || null));
+    findings.push(
+      createFinding('application-left-over', { where: planned.plan.via, message, advice: command.join('\n') || null }),
+    );
     logWarning(note);
   };
   const failure = await runWhileHoldingLease(input, (lockLoss) =>

@@ -105,12 +105,11 @@ const listRunningImageIds = (pods: readonly KubeObject[], { image }: MovingTag):
     .map(({ imageID }) => imageID ?? '');
 
 const buildStableNotPinnedFinding = (input: ReleaseInput, { image }: MovingTag, why: string, advice: string): Finding =>
-  createFinding(
-    'image-stable-not-pinned',
-    'image',
-    `Stable uses ${image} without a digest, so its new pods would run the new build without analysis. It cannot be pinned: ${why}.`,
-    `${advice} Or deploy the new build once without a canary: \`kubectl -n ${buildStableDeploymentRef(input).namespace} set image deployment/${input.spec.deployment} CONTAINER=NAME@sha256:…\`.`,
-  );
+  createFinding('image-stable-not-pinned', {
+    where: 'image',
+    message: `Stable uses ${image} without a digest, so its new pods would run the new build without analysis. It cannot be pinned: ${why}.`,
+    advice: `${advice} Or deploy the new build once without a canary: \`kubectl -n ${buildStableDeploymentRef(input).namespace} set image deployment/${input.spec.deployment} CONTAINER=NAME@sha256:…\`.`,
+  });
 
 /**
  * Returns a finding if stable cannot safely be pinned to its image digest. Pinning causes a rolling update, so the
@@ -160,11 +159,10 @@ const planStableDigestPin = async (
 };
 
 const buildUnresolvedTagFinding = ({ image, containers }: MovingTag): Finding =>
-  createFinding(
-    'image-mutable-tag',
-    'image',
-    `A plan does not resolve ${image}, and shows a digest of zeros. \`command: run\` releases the digest that the tag points to then.${containers.every(isContainerPinnedToDigest) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
-  );
+  createFinding('image-mutable-tag', {
+    where: 'image',
+    message: `A plan does not resolve ${image}, and shows a digest of zeros. \`command: run\` releases the digest that the tag points to then.${containers.every(isContainerPinnedToDigest) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
+  });
 
 const resolveMovingTag = async (
   resolvedSoFar: ResolvedTags,
@@ -194,7 +192,7 @@ const resolveMovingTag = async (
   const digest = await resolveDigestByPulling(pullContext, firstContainer, tag.image);
   if (!digest.ok) {
     const message = `Could not resolve ${tag.image} to a digest: ${digest.problem}. Stable uses the same tag, so nothing was released.`;
-    return problem(createFinding('image-tag-unresolved', 'image', message, USE_DIGEST_ADVICE));
+    return problem(createFinding('image-tag-unresolved', { where: 'image', message, advice: USE_DIGEST_ADVICE }));
   }
   logTagResolution(input, `${tag.image} points to ${digest.value}`);
   const pin = await planStableDigestPin(input, pullContext, tag, runningImageIds, digest.value);
@@ -283,12 +281,11 @@ const pinStableImagesAndWaitForUpdate = async (
     if (stableResult.kind === 'ok' && isDeploymentRolledOut(parseDeployment(stableResult.value))) return null;
     await clock.sleepUntil(clock.now() + 1_000, cancelled).catch(() => undefined);
   }
-  return createFinding(
-    'image-stable-not-pinned',
-    formatObjectRef(ref),
-    `${formatObjectRef(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(timeoutMs)}. The new build was not released.`,
-    `Check \`kubectl -n ${ref.namespace} rollout status deployment/${ref.name}\`, then re-run the job.`,
-  );
+  return createFinding('image-stable-not-pinned', {
+    where: formatObjectRef(ref),
+    message: `${formatObjectRef(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(timeoutMs)}. The new build was not released.`,
+    advice: `Check \`kubectl -n ${ref.namespace} rollout status deployment/${ref.name}\`, then re-run the job.`,
+  });
 };
 
 /**

@@ -59,17 +59,21 @@ const checkControllerCompatibility = (
   const untilProblem = explainUnreachableUntilWeight(snapshot, spec.conduct.until);
   if (untilProblem !== null) {
     const advice = 'Use one of those weights, or `promotion`';
-    findings.push(createFinding('controller-until-weight', 'until', untilProblem, advice));
+    findings.push(createFinding('controller-until-weight', { where: 'until', message: untilProblem, advice }));
   }
 
   if (spec.judgement.pods !== undefined) {
     const message = `${snapshot.controller.title} already monitors the pods of ${where}, so \`preset: pods\` is not supported`;
-    findings.push(createFinding('controller-pods-preset', 'metrics', message, 'Remove `preset: pods`'));
+    findings.push(
+      createFinding('controller-pods-preset', { where: 'metrics', message, advice: 'Remove `preset: pods`' }),
+    );
   }
 
   if (spec.judgement.logs !== undefined) {
     const message = `${snapshot.controller.title} runs the release of ${where}, where \`preset: logs\` is not supported`;
-    findings.push(createFinding('controller-logs-preset', 'metrics', message, 'Remove `preset: logs`'));
+    findings.push(
+      createFinding('controller-logs-preset', { where: 'metrics', message, advice: 'Remove `preset: logs`' }),
+    );
   }
 
   const previousNote = readControllerReleaseNote(snapshot.object);
@@ -79,7 +83,7 @@ const checkControllerCompatibility = (
   const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
   if (isPaused && !isPausedByAction && !podTemplateMatchesRevision(holder, { images, mark: null })) {
     const message = `${where} is paused or suspended, so nothing would be released`;
-    findings.push(createFinding('controller-paused', where, message, 'Resume it, then re-run the job'));
+    findings.push(createFinding('controller-paused', { where, message, advice: 'Resume it, then re-run the job' }));
   }
   return findings;
 };
@@ -110,12 +114,11 @@ const dryRunTemplateWrite = async (
     return {
       isTemplateApplied,
       findings: [
-        createFinding(
-          'controller-manifest-same-images',
-          spec.manifest.file,
+        createFinding('controller-manifest-same-images', {
+          where: spec.manifest.file,
           message,
-          'Run the action only for releases that change an image',
-        ),
+          advice: 'Run the action only for releases that change an image',
+        }),
       ],
     };
   }
@@ -175,7 +178,7 @@ export const runControllerPreflight = async (
   if (holder === null) {
     if (hasErrors(obstacles)) return { kind: 'rejected', findings: obstacles };
     const message = `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} does not exist`;
-    const finding = createFinding('controller-target-missing', formatObjectRef(snapshot.ref), message);
+    const finding = createFinding('controller-target-missing', { where: formatObjectRef(snapshot.ref), message });
     return { kind: 'rejected', findings: [finding] };
   }
 

@@ -82,7 +82,13 @@ const checkMetricSeparatesVersions = (
   const selectsByName = findPlaceholders(query).some(({ name }) => name === 'deployment' || name === 'service');
   if (!selectsByName || canQuerySeparateVersions(query, target)) return [];
   const message = `The query would count canary and stable together, because they share that name under ${formatObjectRef(snapshot.ref)}`;
-  return [createFinding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
+  return [
+    createFinding('controller-query-selector', {
+      where: `metric "${metric.name}"`,
+      message,
+      advice: 'Select by `{{pods}}`',
+    }),
+  ];
 };
 
 /**
@@ -98,7 +104,10 @@ export const prepareMetricAnalysis = async (
   const steps = basePlan.steps.filter(hasSplitTraffic);
   if (steps.length === 0 && input.spec.metrics.length > 0) {
     const message = `${formatObjectRef(snapshot.ref)} has no weight between 0% and 100%, so there is no traffic to compare`;
-    return { note, findings: [createFinding('controller-no-split', 'metrics', message, 'Remove `metrics`')] };
+    return {
+      note,
+      findings: [createFinding('controller-no-split', { where: 'metrics', message, advice: 'Remove `metrics`' })],
+    };
   }
   const spec = steps.length === 0 ? input.spec : { ...input.spec, steps };
   const target = withControllerObjectNames(basePlan.target, snapshot);

@@ -59,12 +59,11 @@ export const resolveReleaseVersion = (
     findings.push(...checkManifestAgainstCluster(manifest, liveState, ref.namespace));
   } else {
     findings.push(
-      createFinding(
-        'controller-manifest-kind',
-        `${manifest.file}:${manifest.places.deployment.line}`,
-        `The pod template is defined in ${formatObjectRef(ref)}`,
-        `Use a manifest that contains that ${ref.kind}`,
-      ),
+      createFinding('controller-manifest-kind', {
+        where: `${manifest.file}:${manifest.places.deployment.line}`,
+        message: `The pod template is defined in ${formatObjectRef(ref)}`,
+        advice: `Use a manifest that contains that ${ref.kind}`,
+      }),
     );
   }
   return { holder, owner, template, findings, images: listPodTemplateImages({ ...holder, spec: { template } }) };

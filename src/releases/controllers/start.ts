@@ -88,11 +88,10 @@ const waitUntilReleaseCanStart = async (
     if (pollResponse.kind === 'ok') before = pollResponse.value;
     if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
       return problem(
-        createFinding(
-          'controller-start-timeout',
+        createFinding('controller-start-timeout', {
           where,
-          `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${blocker}`,
-        ),
+          message: `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${blocker}`,
+        }),
       );
     if (input.cancelled.aborted) break;
 
@@ -107,7 +106,10 @@ const waitUntilReleaseCanStart = async (
     await sleepUnlessCancelled(input, START_POLL_MS);
   }
   return problem(
-    createFinding('controller-start-cancelled', where, 'The workflow run was cancelled before anything was changed'),
+    createFinding('controller-start-cancelled', {
+      where,
+      message: 'The workflow run was cancelled before anything was changed',
+    }),
   );
 };
 
@@ -175,7 +177,8 @@ const writePodTemplate = async (
 ): Promise<Finding | null> => {
   const templateObject = findPodTemplateObject(snapshot);
   const where = formatObjectRef(snapshot.controller.getTemplateOwner(snapshot));
-  if (templateObject === null) return createFinding('controller-target-missing', where, `${where} was deleted`);
+  if (templateObject === null)
+    return createFinding('controller-target-missing', { where, message: `${where} was deleted` });
   const previousNote = readControllerReleaseNote(snapshot.object);
   // A `promote` command from the previous release is undone first, so that this release does not skip its analysis.
   const requests: WriteRequest[] = [];

@@ -104,11 +104,10 @@ export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock
   readonly logOnly: (text: string) => void;
 }
 
-const NO_INPUTS_FINDING: Finding = createFinding(
-  'apply-unreadable',
-  'apply',
-  'This job has no `helm`, `apply` or `migrations` input',
-);
+const NO_INPUTS_FINDING: Finding = createFinding('apply-unreadable', {
+  where: 'apply',
+  message: 'This job has no `helm`, `apply` or `migrations` input',
+});
 
 export const createApplication = ({
   cluster,

@@ -106,7 +106,9 @@ export const parseManifestAndRegisterSecrets = async (
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const parsed = await readManifestObjects(tools, file, text, options);
   if (!parsed.ok)
-    return problem([createFinding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
+    return problem([
+      createFinding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', { where: input, message: parsed.problem }),
+    ]);
   secrets.addObjects(parsed.value);
   return parsed;
 };
@@ -131,7 +133,13 @@ const buildKustomization = async (
   if (buildResult.kind !== 'exited') buildResult = await reader.tools.run('kubectl', ['kustomize', folder]);
   if (buildResult.kind === 'not-installed') {
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
-    return problem([createFinding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
+    return problem([
+      createFinding('program-not-installed', {
+        where: input,
+        message,
+        advice: 'Install one of them in an earlier step',
+      }),
+    ]);
   }
   if (buildResult.code === 0)
     return parseManifestAndRegisterSecrets(reader, input, `kustomize build ${path}`, buildResult.stdout);
@@ -140,7 +148,12 @@ const buildKustomization = async (
   const text = buildResult.stderr.slice(Math.max(0, buildResult.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
   const [error = ''] = text.split('\n');
   reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTED_CONTENT, '$1 …'));
-  return problem([createFinding('apply-unreadable', input, `Kustomize cannot build ${path}. The log has its error`)]);
+  return problem([
+    createFinding('apply-unreadable', {
+      where: input,
+      message: `Kustomize cannot build ${path}. The log has its error`,
+    }),
+  ]);
 };
 
 const readManifestPaths = async (
@@ -150,7 +163,8 @@ const readManifestPaths = async (
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const readManifestPath = async (path: string): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const entry = reader.tools.loadManifests(path);
-    if (entry.kind === 'refused') return problem([createFinding('apply-unreadable', input, `${path} ${entry.why}`)]);
+    if (entry.kind === 'refused')
+      return problem([createFinding('apply-unreadable', { where: input, message: `${path} ${entry.why}` })]);
     if (entry.kind === 'kustomization') return buildKustomization(reader, input, path, entry.folder);
     // Files are parsed in batches to limit the number of concurrent processes. Each file that the built-in parser
     // rejects starts a kubectl process.
@@ -191,12 +205,11 @@ export const separateMigrationJobsFromObjects = async (
   const resolveMigrationEntry = async (entry: string): Promise<ResultOrFindings<readonly SourceMigration[]>> => {
     const createMissingMigrationError = (message: string): ResultOrFindings<never> =>
       problem([
-        createFinding(
-          'migration-missing',
-          'migrations',
+        createFinding('migration-missing', {
+          where: 'migrations',
           message,
-          'Write `job/NAME` for a Job of the release, or the path of a Job manifest',
-        ),
+          advice: 'Write `job/NAME` for a Job of the release, or the path of a Job manifest',
+        }),
       ]);
     const name = parseJobReference(entry);
     if (name === null) {

@@ -3,7 +3,7 @@ import { createFinding, type Finding } from '../../../src/base/findings/finding.
 import { retryUntilNewPodsAreScraped } from '../../../src/preflight/await-scrapes.ts';
 
 const buildNoDataFinding = (passes?: 'soon' | 'perhaps'): Finding => ({
-  ...createFinding('query-no-data', 'metric "x"', 'no data'),
+  ...createFinding('query-no-data', { where: 'metric "x"', message: 'no data' }),
   ...(passes === undefined ? {} : { passes }),
 });
 

@@ -26,7 +26,7 @@ const SAMPLE_POD_BODY = {
 };
 
 const buildFinding = (message: string, severity: Finding['severity'] = 'warning'): Finding =>
-  createFinding('stable-deleted', 'here', message, null, { severity });
+  createFinding('stable-deleted', { where: 'here', message, severity });
 
 const runPreflightWithChecks = (
   cluster: FakeCluster,

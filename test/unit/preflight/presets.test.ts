@@ -92,7 +92,7 @@ describe('resolving a preset', () => {
   });
 
   test('reports missing data if the provider rejects `histogram_count`', async () => {
-    const rejection = createFinding('query-rejected', 'metric "users"', 'unknown function');
+    const rejection = createFinding('query-rejected', { where: 'metric "users"', message: 'unknown function' });
     const probe: MetricProbe = async (metric) =>
       getMetricSelector(metric).startsWith('histogram_count') ? problem(rejection) : ok(false);
     const { findings } = await resolvePresets(
@@ -418,7 +418,7 @@ describe('resolving a list of metrics', () => {
 
   test('treats a `query-no-data` finding as a missing metric, and tries the next preset', async () => {
     const buildNoDataFinding = (metric: MetricSpec): Finding =>
-      createFinding('query-no-data', `metric "${metric.name}"`, 'There is no metric.');
+      createFinding('query-no-data', { where: `metric "${metric.name}"`, message: 'There is no metric.' });
     const probe: MetricProbe = async (metric) =>
       getMetricSelector(metric).startsWith('http_server_request') ? ok(true) : problem(buildNoDataFinding(metric));
     const { metrics } = await resolvePresets(
@@ -432,7 +432,7 @@ describe('resolving a list of metrics', () => {
   });
 
   test('stops probing once the metrics provider is unreachable', async () => {
-    const unreachable = createFinding('metrics-provider-unreachable', 'prometheus', 'no answer');
+    const unreachable = createFinding('metrics-provider-unreachable', { where: 'prometheus', message: 'no answer' });
     let probeCount = 0;
     const probe: MetricProbe = async () => {
       probeCount += 1;
@@ -450,7 +450,9 @@ describe('resolving a list of metrics', () => {
   });
 
   const buildUnknownLabelFinding = (metric: MetricSpec): Finding =>
-    createFinding('selector-unknown-label', `metric "${metric.name}"`, 'no series has the label', null, {
+    createFinding('selector-unknown-label', {
+      where: `metric "${metric.name}"`,
+      message: 'no series has the label',
       allow: 'unseen-series',
     });
   const createProbeWithoutStatusLabel =

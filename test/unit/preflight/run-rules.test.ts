@@ -32,7 +32,7 @@ const guardCheck: ClusterCheck = {
   permissions: [],
   find: (_context, cache) =>
     getCachedList(cache, createListRef(GUARD_KIND, 'shop')).map(({ apiVersion, metadata }) =>
-      createFinding('api-rejected', metadata.name, apiVersion),
+      createFinding('api-rejected', { where: metadata.name, message: apiVersion }),
     ),
 };
 

@@ -203,7 +203,7 @@ describe('validateMetrics', () => {
   });
 
   const buildSelectorFinding = (change: Partial<Finding>): Finding => ({
-    ...createFinding('selector-unknown-label', 'metric "errors"', 'Nothing has the label.'),
+    ...createFinding('selector-unknown-label', { where: 'metric "errors"', message: 'Nothing has the label.' }),
     ...change,
   });
 

@@ -120,7 +120,7 @@ describe('an unusable check workflow', () => {
   );
 
   test("reports workflow findings together with the cluster's findings", async () => {
-    const routeFinding = createFinding('route-none-found', 'route', 'no route');
+    const routeFinding = createFinding('route-none-found', { where: 'route', message: 'no route' });
     const rejected: PreflightResult = { kind: 'rejected', findings: [routeFinding] };
     const missing = createFakeWorkflows({ kind: 'missing', others: [] });
     const result = await withWorkflowChecks(

@@ -52,7 +52,7 @@ describe('a long error', () => {
 });
 
 test('a long pre-flight error is shortened in the headline, and appears whole once', () => {
-  const rejection = buildRejectionFromFindings([createFinding('rbac-missing', '', text)], null);
+  const rejection = buildRejectionFromFindings([createFinding('rbac-missing', { where: '', message: text })], null);
 
   const comment = renderPullRequestComment(rejection, { now: 0, journal: [], pods: [], podLines: false });
 

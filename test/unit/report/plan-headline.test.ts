@@ -6,7 +6,8 @@ import { inlineTextToMarkdown } from '../../../src/report/inline.ts';
 import { buildPlanHeadline } from '../../../src/report/plan-headline.ts';
 import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../core/rollout/plan.ts';
 
-const buildWarning = (code: Finding['code']): Finding => createFinding('rbac-unreadable', '', '', null, { code });
+const buildWarning = (code: Finding['code']): Finding =>
+  createFinding('rbac-unreadable', { where: '', message: '', code });
 const HARMLESS_WARNINGS = Array.from({ length: 4 }, () => buildWarning('policy-mismatch'));
 const PLAN = buildThreeStepPlan({ metrics: [COUNTED_ERROR_METRIC] });
 
@@ -65,13 +66,15 @@ test.each<[string, Partial<Plan>]>([
 });
 
 test('the plan headline counts the same warning about two metrics once', () => {
-  const findings = ['errors', 'latency'].map((where) => createFinding('metrics-no-history', where, 'No history.'));
+  const findings = ['errors', 'latency'].map((where) =>
+    createFinding('metrics-no-history', { where, message: 'No history.' }),
+  );
 
   expect(renderPlanHeadline(findings)).toContain('1 warning');
 });
 
 test('the plan headline stays green with a short `progressDeadlineSeconds`', () => {
-  expect(renderPlanHeadline([createFinding('progress-deadline-short', '', '')])).toMatch(/^🟢/);
+  expect(renderPlanHeadline([createFinding('progress-deadline-short', { where: '', message: '' })])).toMatch(/^🟢/);
 });
 
 test.each([

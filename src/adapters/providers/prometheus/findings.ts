@@ -25,11 +25,18 @@ export interface QueryCheckResult {
 
 export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding => {
   if (code !== 'metrics-unreachable')
-    return createFinding('query-rejected', formatMetricFindingLocation(query), `Invalid query: ${message}.`);
+    return createFinding('query-rejected', {
+      where: formatMetricFindingLocation(query),
+      message: `Invalid query: ${message}.`,
+    });
   const advice = isUnauthorised
     ? "Set a valid token or tenant in `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`). For basic auth, as on Grafana Cloud, set `username: …` and `password: …` there. For a cloud's managed Prometheus, use `prometheus-login`."
     : null;
-  return createFinding('metrics-provider-unreachable', 'prometheus', `Could not query Prometheus: ${message}.`, advice);
+  return createFinding('metrics-provider-unreachable', {
+    where: 'prometheus',
+    message: `Could not query Prometheus: ${message}.`,
+    advice,
+  });
 };
 
 export const buildCheckResultForFailedQuery = (query: BoundQuery, problem: QueryProblem): QueryCheckResult => ({
@@ -49,13 +56,12 @@ export const buildQueryNoDataFinding = (
   message: string,
   explanations: readonly EmptySelectorExplanation[],
 ): Finding =>
-  createFinding(
-    'query-no-data',
-    formatMetricFindingLocation(query),
-    [message, ...explanations.map(({ text }) => text)].join(' '),
-    [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
-    explanations.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' },
-  );
+  createFinding('query-no-data', {
+    where: formatMetricFindingLocation(query),
+    message: [message, ...explanations.map(({ text }) => text)].join(' '),
+    advice: [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
+    ...(explanations.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' }),
+  });
 
 /**
  * Explains why a selector matches no series (an unknown metric, label or value), and lists the series or values that do

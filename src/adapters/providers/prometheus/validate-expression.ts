@@ -156,12 +156,11 @@ const runQueryWithZeroFill = async (
 };
 
 const buildQueryReturnsSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
-  createFinding(
-    'query-several-series',
-    formatMetricFindingLocation(query),
-    `The query returns ${series.length} series for stable instead of one.`,
-    `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
-  );
+  createFinding('query-several-series', {
+    where: formatMetricFindingLocation(query),
+    message: `The query returns ${series.length} series for stable instead of one.`,
+    advice: `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
+  });
 
 /** Lists at most ten label names, so that untrusted labels cannot flood a report. */
 const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string[] => {
@@ -179,12 +178,11 @@ const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readon
   const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
   if (violation === null) return [];
   return [
-    createFinding(
-      'query-stable-beyond-threshold',
-      formatMetricFindingLocation(query),
-      `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
-      "Check the threshold, and that it uses the query's unit.",
-    ),
+    createFinding('query-stable-beyond-threshold', {
+      where: formatMetricFindingLocation(query),
+      message: `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
+      advice: "Check the threshold, and that it uses the query's unit.",
+    }),
   ];
 };
 
@@ -196,12 +194,13 @@ const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): reado
   const { max = null, maxIncrease = null } = query.limits ?? {};
   if (value !== 0 || max !== null || maxIncrease === null) return [];
   return [
-    createFinding(
-      'query-stable-zero',
-      formatMetricFindingLocation(query),
-      "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
-      'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
-    ),
+    createFinding('query-stable-zero', {
+      where: formatMetricFindingLocation(query),
+      message:
+        "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+      advice:
+        'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
+    }),
   ];
 };
 
@@ -219,52 +218,47 @@ const findScalarWithSeveralSeries = async (
   );
   const maxSeriesCount = Math.max(...responses.map((response) => (response.ok ? response.value.series.length : 0)));
   if (maxSeriesCount < 2) return null;
-  return createFinding(
-    'query-several-series',
-    formatMetricFindingLocation(query),
-    `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
-    'Aggregate them first: scalar(sum(…)).',
-  );
+  return createFinding('query-several-series', {
+    where: formatMetricFindingLocation(query),
+    message: `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
+    advice: 'Aggregate them first: scalar(sum(…)).',
+  });
 };
 
 const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
-  createFinding(
-    'query-nan',
-    formatMetricFindingLocation(query),
-    `The query currently returns ${value} for stable, which counts as no data.`,
-    'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
-  );
+  createFinding('query-nan', {
+    where: formatMetricFindingLocation(query),
+    message: `The query currently returns ${value} for stable, which counts as no data.`,
+    advice: 'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
+  });
 
 /** `rate` and similar functions return nothing for a series with only one sample. */
 const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding =>
-  createFinding(
-    'query-too-few-samples',
-    formatMetricFindingLocation(query),
-    `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
-    'Retry after a few scrape intervals.',
-    { passes: 'soon' },
-  );
+  createFinding('query-too-few-samples', {
+    where: formatMetricFindingLocation(query),
+    message: `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
+    advice: 'Retry after a few scrape intervals.',
+    passes: 'soon',
+  });
 
 /** A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data. */
 const checkRangeCoversTwoScrapes = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
   const interval = estimateScrapeInterval(raw);
   const range = findShortestRange(query.query);
   if (interval === null || range === null || range.ms >= 2 * interval) return null;
-  return createFinding(
-    'query-range-too-short',
-    formatMetricFindingLocation(query),
-    `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
-    'Use [{{window}}], which covers at least four scrapes.',
-  );
+  return createFinding('query-range-too-short', {
+    where: formatMetricFindingLocation(query),
+    message: `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
+    advice: 'Use [{{window}}], which covers at least four scrapes.',
+  });
 };
 
 const buildEmptyResultFinding = (query: BoundQuery, message: string): Finding =>
-  createFinding(
-    'query-empty-result',
-    formatMetricFindingLocation(query),
-    `${message} Its metrics have series, but the expression filters all of them out.`,
-    'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
-  );
+  createFinding('query-empty-result', {
+    where: formatMetricFindingLocation(query),
+    message: `${message} Its metrics have series, but the expression filters all of them out.`,
+    advice: 'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
+  });
 
 /**
  * These metrics have series only while an alert is active, with the labels of that alert's rule, so an empty selector
@@ -335,12 +329,11 @@ const checkFailureOnlySelectors = (
       !toleratesEmptySelector(query.query, selector.text, () => true),
   );
   return failureOnlySelectors.map(({ selector }) =>
-    createFinding(
-      'query-failures-only',
-      formatMetricFindingLocation(query),
-      `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
-      'Default it to zero: `(… or vector(0))`.',
-    ),
+    createFinding('query-failures-only', {
+      where: formatMetricFindingLocation(query),
+      message: `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
+      advice: 'Default it to zero: `(… or vector(0))`.',
+    }),
   );
 };
 

@@ -59,35 +59,32 @@ const checkCountAndSum = async (
 const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[]): readonly Finding[] => {
   if (series.some(({ labels }) => parseBucketUpperBound(labels) === null)) {
     return [
-      createFinding(
-        'histogram-missing-buckets',
-        formatMetricFindingLocation(query),
-        `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
-        'Select `NAME_bucket` series only.',
-      ),
+      createFinding('histogram-missing-buckets', {
+        where: formatMetricFindingLocation(query),
+        message: `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
+        advice: 'Select `NAME_bucket` series only.',
+      }),
     ];
   }
   const bounds = listBoundsPerHistogram(query, series);
   if (bounds.some((histogramBounds) => !histogramBounds.has(Number.POSITIVE_INFINITY))) {
     return [
-      createFinding(
-        'histogram-missing-buckets',
-        formatMetricFindingLocation(query),
-        'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
-        'Check that the selector and relabelling do not drop it.',
-      ),
+      createFinding('histogram-missing-buckets', {
+        where: formatMetricFindingLocation(query),
+        message: 'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
+        advice: 'Check that the selector and relabelling do not drop it.',
+      }),
     ];
   }
   const { bound = null } = query;
   if (bound === null || bounds.every((histogramBounds) => histogramBounds.has(bound))) return [];
   const message = `The histogram has no bucket boundary at ${bound}, so slower requests cannot be counted.`;
   return [
-    createFinding(
-      'histogram-unknown-bound',
-      formatMetricFindingLocation(query),
+    createFinding('histogram-unknown-bound', {
+      where: formatMetricFindingLocation(query),
       message,
-      suggestNearestBucketBounds(bound, bounds),
-    ),
+      advice: suggestNearestBucketBounds(bound, bounds),
+    }),
   ];
 };
 

@@ -25,11 +25,10 @@ export const checkPodScrapeResults = (source: ScrapeSourceInfo, round: ScrapeRou
   if (round.kind === 'unlisted') return [buildPodListFailedFinding(source, round)];
   if (round.podCount === 0) {
     return [
-      createFinding(
-        'scrape-unreachable',
-        source.name,
-        round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
-      ),
+      createFinding('scrape-unreachable', {
+        where: source.name,
+        message: round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
+      }),
     ];
   }
   if (round.readings.length === 0) return [buildNoPodRespondedFinding(source, round)];
@@ -47,9 +46,9 @@ const buildPodListFailedFinding = (
   const message = `Could not find ${source.podsDescription}: ${problem.message}.`;
   if (problem.kind === 'forbidden' || problem.kind === 'unauthorised') {
     const advice = 'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.';
-    return createFinding('scrape-forbidden', source.name, message, advice);
+    return createFinding('scrape-forbidden', { where: source.name, message, advice });
   }
-  return createFinding('scrape-unreachable', source.name, message);
+  return createFinding('scrape-unreachable', { where: source.name, message });
 };
 
 const buildNoPodRespondedFinding = (
@@ -58,17 +57,20 @@ const buildNoPodRespondedFinding = (
 ): Finding => {
   const forbiddenPod = failedPods.find(({ problem }) => problem.kind === 'forbidden');
   if (forbiddenPod !== undefined)
-    return createFinding(
-      'scrape-forbidden',
-      source.name,
-      `Pod ${forbiddenPod.pod} is unreachable at its IP, and the API server denied proxy access: ${forbiddenPod.problem.message}.`,
-      'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
-    );
+    return createFinding('scrape-forbidden', {
+      where: source.name,
+      message: `Pod ${forbiddenPod.pod} is unreachable at its IP, and the API server denied proxy access: ${forbiddenPod.problem.message}.`,
+      advice: 'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
+    });
   const message =
     failedPods.length === 0
       ? `${postponedCount} pods have not been scraped yet.`
       : `Got ${describeUnresponsivePods(failedPods)}.`;
-  return createFinding('scrape-unreachable', source.name, message, 'Check the metrics port and path.');
+  return createFinding('scrape-unreachable', {
+    where: source.name,
+    message,
+    advice: 'Check the metrics port and path.',
+  });
 };
 
 const checkPodsHaveMetricsEndpoint = (
@@ -78,7 +80,7 @@ const checkPodsHaveMetricsEndpoint = (
   const [firstError] = endpointErrors;
   if (firstError === undefined) return [];
   const message = `${endpointErrors.length} of ${endpointErrors.length + podCount} pods cannot be scraped. ${firstError}`;
-  return [createFinding('scrape-partial', source.name, message)];
+  return [createFinding('scrape-partial', { where: source.name, message })];
 };
 
 const checkAllPodsResponded = (
@@ -88,7 +90,13 @@ const checkAllPodsResponded = (
   const [first] = failedPods;
   if (first === undefined) return [];
   const message = `${failedPods.length} of ${failedPods.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
-  return [createFinding('scrape-partial', source.name, message, 'Their requests are not included in the analysis.')];
+  return [
+    createFinding('scrape-partial', {
+      where: source.name,
+      message,
+      advice: 'Their requests are not included in the analysis.',
+    }),
+  ];
 };
 
 /**
@@ -104,11 +112,10 @@ const checkResponsesFitByteBudget = (
   if (meanBytes * podsPerRound <= source.bytesPerSecond) return [];
   const podsWithinBudget = Math.max(1, Math.floor(source.bytesPerSecond / meanBytes));
   return [
-    createFinding(
-      'scrape-large-response',
-      source.name,
-      `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${podCount} pods are scraped each second, in rotation.`,
-      'Use a metrics path with fewer series to scrape faster.',
-    ),
+    createFinding('scrape-large-response', {
+      where: source.name,
+      message: `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${podCount} pods are scraped each second, in rotation.`,
+      advice: 'Use a metrics path with fewer series to scrape faster.',
+    }),
   ];
 };

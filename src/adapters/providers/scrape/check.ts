@@ -108,7 +108,7 @@ const checkEmptyFailuresSelector = async (
 };
 
 const buildInvalidQueryFinding = (query: CounterQuery, reason: string): Finding =>
-  createFinding('query-rejected', formatMetricFindingLocation(query), `Invalid query: ${reason}.`);
+  createFinding('query-rejected', { where: formatMetricFindingLocation(query), message: `Invalid query: ${reason}.` });
 
 /** Reports why a selector matches nothing on the scraped pods: an unknown metric, label or value. */
 const buildScrapeNoDataFinding = (
@@ -118,12 +118,11 @@ const buildScrapeNoDataFinding = (
 ): Finding => {
   const { key, text } = getRequestsOrHistogramSelector(query);
   const explanation = explainEmptyScrapeSelector(text, selector, readings);
-  return createFinding(
-    'query-no-data',
-    formatMetricFindingLocation(query),
-    `\`${key}\` has no data for stable. ${explanation.text}`,
-    explanation.advice,
-  );
+  return createFinding('query-no-data', {
+    where: formatMetricFindingLocation(query),
+    message: `\`${key}\` has no data for stable. ${explanation.text}`,
+    advice: explanation.advice,
+  });
 };
 
 const explainEmptyScrapeSelector = (text: string, selector: CompiledSelector, readings: readonly PodScrape[]) => {

@@ -220,9 +220,8 @@ const NEEDS_PROMETHEUS_MESSAGE =
   'query is a PromQL expression, which needs `prometheus`. Direct scraping supports only counters';
 
 export const buildNeedsPrometheusFinding = ({ metric }: BoundQuery): Finding =>
-  createFinding(
-    'query-needs-prometheus',
-    formatMetricFindingLocation({ metric }),
-    `The ${NEEDS_PROMETHEUS_MESSAGE}.`,
-    'Add `prometheus`, or use `requests` and `failures`.',
-  );
+  createFinding('query-needs-prometheus', {
+    where: formatMetricFindingLocation({ metric }),
+    message: `The ${NEEDS_PROMETHEUS_MESSAGE}.`,
+    advice: 'Add `prometheus`, or use `requests` and `failures`.',
+  });

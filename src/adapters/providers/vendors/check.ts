@@ -70,33 +70,36 @@ const checkVendorPollResult = (
     const { code, message } = points.problem;
     const [rule, advice] = selectFindingForQueryError(code, vendor.title);
     return [
-      createFinding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code }),
+      createFinding(rule, {
+        where: rule === 'metrics-provider-unreachable' ? 'store' : where,
+        message: `${message}.`,
+        advice,
+        code,
+      }),
     ];
   }
   const { sample } = convertPollResultToSample(result, EMPTY_TOTALS, spec.bucketMs);
   if (sample.kind === 'no-data' && sample.why === 'several')
     return [
-      createFinding(
-        'query-several-series',
+      createFinding('query-several-series', {
         where,
-        'The query returns several series for stable instead of one.',
-        'Aggregate them into one series.',
-      ),
+        message: 'The query returns several series for stable instead of one.',
+        advice: 'Aggregate them into one series.',
+      }),
     ];
   if (sample.kind === 'no-data') {
     const time = `the ${formatDuration(span.to - span.from)} ending ${formatDuration(spec.delayMs)} ago`;
     const key = query.kind === 'measured' ? 'query' : 'requests';
     return [
-      createFinding(
-        'query-no-data',
+      createFinding('query-no-data', {
         where,
-        `${vendor.title} has no \`${key}\` data for stable in ${time}.`,
-        `Check the names in the query, and that stable had traffic in that period${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}.`,
-      ),
+        message: `${vendor.title} has no \`${key}\` data for stable in ${time}.`,
+        advice: `Check the names in the query, and that stable had traffic in that period${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}.`,
+      }),
     ];
   }
   const warnings = query.kind === 'measured' ? [] : detectImplausibleRequestCounts(points.value, span, spec.bucketMs);
-  return warnings.map(([rule, message, advice]) => createFinding(rule, where, message, advice));
+  return warnings.map(([rule, message, advice]) => createFinding(rule, { where, message, advice }));
 };
 
 const selectFindingForQueryError = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {

@@ -15,7 +15,9 @@ const createMissingInputsProvider = (inputs: string): MetricsProvider => {
   return {
     check: async (queries) => ({
       findings: queries.map(({ metric }) =>
-        createFinding('metrics-provider-missing', formatMetricFindingLocation({ metric }), problem.message, null, {
+        createFinding('metrics-provider-missing', {
+          where: formatMetricFindingLocation({ metric }),
+          message: problem.message,
           code: problem.code,
         }),
       ),

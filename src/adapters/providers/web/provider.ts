@@ -68,7 +68,7 @@ const checkCountersNeverDecrease = ([query, result]: QueryWithResult): readonly 
   const advice =
     'Return a cumulative total for all pods of a version. Use `scrape` for per-pod counters, or `query` for a value over a recent window.';
   const message = "The endpoint's counters for stable decreased between two responses.";
-  return [createFinding('counter-decreases', formatMetricFindingLocation(query), message, advice)];
+  return [createFinding('counter-decreases', { where: formatMetricFindingLocation(query), message, advice })];
 };
 
 /** Estimates the delay between a weight change and the first value that can reflect it. */

@@ -71,10 +71,9 @@ export const buildMissingValueFinding = (query: BoundQuery, missingValue: Missin
   // NaN from a single-value metric gets a separate finding, because a ratio is NaN while there is no traffic. That
   // explanation does not apply to a counter, which must always be a number.
   const isIdle = missingValue.kind === 'no-data' && missingValue.why === 'nan' && query.kind === 'measured';
-  return createFinding(
-    isIdle ? 'query-nan' : selectFindingIdForMissingMetric(missingValue),
-    formatMetricFindingLocation(query),
-    `Could not read the metric for stable: ${missingValue.message}.`,
-    missingValue.advice,
-  );
+  return createFinding(isIdle ? 'query-nan' : selectFindingIdForMissingMetric(missingValue), {
+    where: formatMetricFindingLocation(query),
+    message: `Could not read the metric for stable: ${missingValue.message}.`,
+    advice: missingValue.advice ?? null,
+  });
 };

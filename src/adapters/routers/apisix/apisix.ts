@@ -248,23 +248,21 @@ const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRela
     const differingFields = canaryUpstream === null ? [] : listDifferingSpecFields(stableUpstream, canaryUpstream);
     if (canaryUpstream === null) {
       findings.push(
-        createFinding(
-          'apisix-upstream-mismatch',
-          formatObjectRef(stable),
-          `${formatObjectRef(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
-          `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${formatObjectRef(canary)} with the same spec.`,
-          { allow: `${stable.kind}/${stable.name}` },
-        ),
+        createFinding('apisix-upstream-mismatch', {
+          where: formatObjectRef(stable),
+          message: `${formatObjectRef(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
+          advice: `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${formatObjectRef(canary)} with the same spec.`,
+          allow: `${stable.kind}/${stable.name}`,
+        }),
       );
     } else if (differingFields.length > 0) {
       findings.push(
-        createFinding(
-          'apisix-upstream-mismatch',
-          formatObjectRef(stable),
-          `${formatObjectRef(canary)} differs from ${formatObjectRef(stable)} in ${differingFields.slice(0, 5).join(', ')}`,
-          `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`,
-          { severity: 'warning' },
-        ),
+        createFinding('apisix-upstream-mismatch', {
+          where: formatObjectRef(stable),
+          message: `${formatObjectRef(canary)} differs from ${formatObjectRef(stable)} in ${differingFields.slice(0, 5).join(', ')}`,
+          advice: `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`,
+          severity: 'warning',
+        }),
       );
     }
   }
@@ -281,13 +279,12 @@ const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRel
   if (stable === null || preview === null || getCachedObject(cache, stable) === null) return [];
   if (getCachedObject(cache, preview) !== null) return [];
   return [
-    createFinding(
-      'apisix-upstream-mismatch',
-      formatObjectRef(stable),
-      `${formatObjectRef(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
-      `Create a permanent ${formatObjectRef(preview)} with the same spec, or remove \`preview\`.`,
-      { allow: `${stable.kind}/${stable.name}` },
-    ),
+    createFinding('apisix-upstream-mismatch', {
+      where: formatObjectRef(stable),
+      message: `${formatObjectRef(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
+      advice: `Create a permanent ${formatObjectRef(preview)} with the same spec, or remove \`preview\`.`,
+      allow: `${stable.kind}/${stable.name}`,
+    }),
   ];
 };
 

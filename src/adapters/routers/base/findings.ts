@@ -1,6 +1,6 @@
 // Builds the pre-flight findings that all routers share.
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding, type FindingDetails } from '../../../base/findings/finding.ts';
 import { ANNOTATION_PREFIX, createRolloutFencingTokens } from '../../../base/kube/objects/fencing-tokens.ts';
 import { formatObjectRef, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { describeRoutingHeaderOrCookie } from '../../../base/model/cohort-text.ts';
@@ -19,8 +19,9 @@ export const createRouteFinding = (
   { ref }: Pick<RouteObject, 'ref'>,
   text: string,
   advice: string | null = null,
-  options: Parameters<typeof createFinding>[4] = {},
-): Finding => createFinding(rule, formatObjectRef(ref), `${formatObjectRef(ref)}${text}`, advice, options);
+  options: Partial<FindingDetails> = {},
+): Finding =>
+  createFinding(rule, { where: formatObjectRef(ref), message: `${formatObjectRef(ref)}${text}`, advice, ...options });
 
 /** Reports a route that has no backend for stable's Service. `backends` names the backends that it has instead. */
 export const buildNoStableBackendFinding = (
@@ -111,9 +112,8 @@ export const buildPodAffinityFinding = (route: { readonly ref: ObjectRef }, sett
 
 /** Reports a route that cannot send preview requests to the canary. `reason` is a clause about the route. */
 export const buildPreviewUnsupportedFinding = (ref: ObjectRef, reason: string, cohort: Cohort): Finding =>
-  createFinding(
-    'preview-route-unsupported',
-    formatObjectRef(ref),
-    `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(cohort)} to the canary: ${reason}`,
-    'Use another header or cookie, or remove `preview` or `match`.',
-  );
+  createFinding('preview-route-unsupported', {
+    where: formatObjectRef(ref),
+    message: `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(cohort)} to the canary: ${reason}`,
+    advice: 'Use another header or cookie, or remove `preview` or `match`.',
+  });

@@ -168,7 +168,7 @@ const describeGatewayRouteRejection = (
 export const checkParentsAcceptRoute = (route: WeightedRoute, isRolloutStarted: boolean): readonly Finding[] => {
   const routeName = formatObjectRef(route.ref);
   const buildNotAcceptedFinding = (message: string, advice?: string): Finding =>
-    createFinding('route-not-accepted', routeName, message, advice);
+    createFinding('route-not-accepted', { where: routeName, message, advice: advice ?? null });
   const parents = listRouteParents(route);
   if (parents.length === 0) return [buildNotAcceptedFinding(`${routeName} has no parentRefs, so no Gateway serves it`)];
 

@@ -50,12 +50,11 @@ const formatGlooStatus = (route: WeightedRoute, { state, text }: GlooStatus): st
  * it could later be mistaken for one caused by the canary.
  */
 const buildNotAcceptedFinding = (route: WeightedRoute, glooStatus: GlooStatus): Finding =>
-  createFinding(
-    'route-not-accepted',
-    formatObjectRef(route.ref),
-    formatGlooStatus(route, glooStatus),
-    'Fix the problem that Gloo reports, then retry.',
-  );
+  createFinding('route-not-accepted', {
+    where: formatObjectRef(route.ref),
+    message: formatGlooStatus(route, glooStatus),
+    advice: 'Fix the problem that Gloo reports, then retry.',
+  });
 
 /** A Gloo warning counts as pending, because it usually means that discovery has not created an Upstream yet. */
 export const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null => {
@@ -68,12 +67,11 @@ export const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null
   return { kind: 'pending', waitingFor: `Gloo to accept ${formatObjectRef(route.ref)} (${warning.text})`, taken: true };
 };
 
-const endOfLifeFinding = createFinding(
-  'router-end-of-life',
-  'route',
-  'Open source Gloo Gateway reaches end of life on 2026-12-31 and gets no fixes after that',
-  'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
-);
+const endOfLifeFinding = createFinding('router-end-of-life', {
+  where: 'route',
+  message: 'Open source Gloo Gateway reaches end of life on 2026-12-31 and gets no fixes after that',
+  advice: 'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
+});
 
 const listActionUpstreamNames = (action: GlooRouteAction | undefined): readonly string[] => {
   const multiDestinations = (action?.multi?.destinations ?? []).map(({ destination }) => destination);

@@ -67,13 +67,12 @@ export const checkAmbientMode = (cache: ObjectCache, target: Target): readonly F
     const where = formatObjectRef(ref);
     const fact = `The pods of Deployment ${target.deployment} are in Istio ambient mode, where in-mesh calls ignore a VirtualService unless a waypoint supports it`;
     findings.push(
-      createFinding(
-        'istio-ambient',
+      createFinding('istio-ambient', {
         where,
-        `${where}: ${fact}${scope === 'mesh' ? '' : '. Calls through a gateway are split'}`,
-        `Create an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint). Then set \`route: httproute/NAME\`.`,
-        scope === 'mesh' ? { allow: 'ambient' } : { severity: 'warning' },
-      ),
+        message: `${where}: ${fact}${scope === 'mesh' ? '' : '. Calls through a gateway are split'}`,
+        advice: `Create an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint). Then set \`route: httproute/NAME\`.`,
+        ...(scope === 'mesh' ? { allow: 'ambient' } : { severity: 'warning' }),
+      }),
     );
   }
   return findings;

@@ -89,7 +89,9 @@ export const selectKubeconfigContext = (
   ];
   if (user === undefined && document.users.length > 0) {
     const message = `The kubeconfig's ${where} has no user, so no credentials are sent`;
-    warnings.push(createFinding('kubeconfig-no-user', 'kubeconfig', message, "Set the context's `user`"));
+    warnings.push(
+      createFinding('kubeconfig-no-user', { where: 'kubeconfig', message, advice: "Set the context's `user`" }),
+    );
   }
   return ok({
     name,
@@ -119,7 +121,7 @@ const checkDuplicateClusterOrUserName = (
   if (!hasDifferentDuplicate) return [];
   const message = `The kubeconfig defines ${entryType}${quoteNameIfPrintable(name)} twice. The first entry is used`;
   const advice = "To use the other entry, give each a unique name, or pass only this cluster's file";
-  return [createFinding('kubeconfig-duplicate-name', 'kubeconfig', message, advice)];
+  return [createFinding('kubeconfig-duplicate-name', { where: 'kubeconfig', message, advice })];
 };
 
 /**

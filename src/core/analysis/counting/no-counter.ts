@@ -81,10 +81,11 @@ const hasUnexplainedCounterDrops = ({ points }: Series): boolean =>
 export const checkMultiWorkerCounters = (where: string, history: Sample | null): Finding | null => {
   if (history?.kind !== 'counters' || findNonCounterSelectorKey(history) !== null) return null;
   if (!history.requests.some(hasUnexplainedCounterDrops)) return null;
-  return createFinding(
-    'counter-several-workers',
+  return createFinding('counter-several-workers', {
     where,
-    "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
-    "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
-  );
+    message:
+      "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
+    advice:
+      "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
+  });
 };

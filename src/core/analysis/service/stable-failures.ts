@@ -24,15 +24,14 @@ export const checkForNearlyAllRequestsFailing = (where: string, history: Sample 
   const numbers = hasMoreFailuresThanRequests
     ? `more failures (${formatCount(failures)}) than requests (${formatCount(requests)})`
     : `an error rate of ${formatRate(failures, requests)}`;
-  return createFinding(
-    'counter-all-failures',
+  return createFinding('counter-all-failures', {
     where,
-    `With these selectors, stable has ${numbers}. No canary could do worse, so the metric would never fail.`,
-    hasMoreFailuresThanRequests
+    message: `With these selectors, stable has ${numbers}. No canary could do worse, so the metric would never fail.`,
+    advice: hasMoreFailuresThanRequests
       ? 'Check that `requests` and `failures` are not swapped, and that both count the same requests'
       : 'Check that `failures` selects only failed requests, such as `code=~"5.."`',
-    { allow: METRIC_ALLOWANCES.failing },
-  );
+    allow: METRIC_ALLOWANCES.failing,
+  });
 };
 
 const sumCounterSample = ({ requests, failures }: Extract<Sample, { kind: 'counters' }>): RequestCounts => {

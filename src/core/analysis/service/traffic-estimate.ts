@@ -31,7 +31,10 @@ export const checkTrafficIsSufficient = (where: string, history: Sample | null, 
       : describeRolloutTrafficShortage(rate, spec);
   return shortage === null
     ? null
-    : createFinding('metrics-low-traffic', where, shortage.message, appendGeneratedLoadAdvice(shortage.advice, spec), {
+    : createFinding('metrics-low-traffic', {
+        where,
+        message: shortage.message,
+        advice: appendGeneratedLoadAdvice(shortage.advice, spec),
         cannotSucceed: true,
       });
 };

@@ -148,7 +148,11 @@ const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
   const neededMs = plan.steps.reduce((total, _, index) => total + computeMinStepDuration(plan, index) + slackMs, 0);
   if (slackMs === 0 || neededMs < plan.timings.timeoutMs) return null;
   const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(neededMs)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
-  return createFinding('timeout-too-short-for-provider', 'timeout', message, 'Raise `timeout`, or use fewer weights');
+  return createFinding('timeout-too-short-for-provider', {
+    where: 'timeout',
+    message,
+    advice: 'Raise `timeout`, or use fewer weights',
+  });
 };
 
 /**
@@ -161,7 +165,7 @@ const checkStableHasTrafficToCompare = (
   hasBaseline: boolean,
 ): Finding | null => {
   const buildNoBaselineFinding = (message: string, advice: string): Finding =>
-    createFinding('weights-without-baseline', 'weights', message, advice);
+    createFinding('weights-without-baseline', { where: 'weights', message, advice });
   const relativeMetric = metrics.find(
     (metric) => metric.kind === 'measured' && hasRelativeThreshold(metric) && !metric.dryRun,
   );
@@ -247,7 +251,13 @@ const checkFixedCanarySize = ({ steps, stableReplicas }: Plan): readonly Finding
   const neededPods = Math.ceil(((lastFixedStep?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
   if (lastFixedStep === undefined || neededPods <= lastFixedStep.canaryReplicas) return [];
   const message = `At ${formatWeight(lastFixedStep.weight)} the canary needs ${neededPods} pods to match the load on stable's pods, and \`canary-replicas\` is ${lastFixedStep.canaryReplicas}`;
-  return [createFinding('canary-undersized', 'canary-replicas', message, 'Raise it, or use `min-canary-replicas`')];
+  return [
+    createFinding('canary-undersized', {
+      where: 'canary-replicas',
+      message,
+      advice: 'Raise it, or use `min-canary-replicas`',
+    }),
+  ];
 };
 
 /**
@@ -266,7 +276,9 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<St
   if (!replicaSteps.ok) {
     const advice =
       'Choose weights that fit the stable replica count, run more stable pods, or use a router that splits requests';
-    return problem(createFinding('weights-need-more-replicas', 'weights', replicaSteps.problem, advice));
+    return problem(
+      createFinding('weights-need-more-replicas', { where: 'weights', message: replicaSteps.problem, advice }),
+    );
   }
   const steps = replicaSteps.value.map(({ asked: configuredWeight, weight, canaryReplicas, merged }) => {
     const step = configuredSteps.find((candidate) => candidate.weight === configuredWeight);
@@ -281,7 +293,7 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<St
     .filter(({ merged }) => merged.length > 0)
     .map((step) => {
       const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
-      return createFinding('weights-merged', 'weights', message);
+      return createFinding('weights-merged', { where: 'weights', message });
     });
   return ok({ steps, findings: mergeFindings });
 };
@@ -292,7 +304,13 @@ const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: PlanInputs): 
   const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
   if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return [];
   const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
-  return [createFinding('scrape-interval-slow', 'metrics', message, 'Use a scrape interval of 15s or less')];
+  return [
+    createFinding('scrape-interval-slow', {
+      where: 'metrics',
+      message,
+      advice: 'Use a scrape interval of 15s or less',
+    }),
+  ];
 };
 
 const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: PlanInputs): PlannedAnalysis => {

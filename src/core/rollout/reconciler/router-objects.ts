@@ -74,7 +74,7 @@ const buildNameTakenFinding = (ref: ObjectRef, { metadata }: KubeObject): Findin
   const where = formatObjectRef(ref);
   const deleteCommand = `kubectl -n ${ref.namespace} delete ${ref.plural}.${ref.apiVersion.split('/')[0] ?? ''} ${ref.name}`;
   const buildFinding = (state: string, advice: string): Finding =>
-    createFinding('route-object-exists', where, `${where} ${state}`, advice);
+    createFinding('route-object-exists', { where, message: `${where} ${state}`, advice });
   if (metadata.deletionTimestamp !== undefined)
     return buildFinding('is still being deleted.', 'Re-run the job when it is gone.');
   if (metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE)

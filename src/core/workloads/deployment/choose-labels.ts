@@ -128,12 +128,11 @@ export const buildCanaryLabelsOverlapSelectorFinding = (
   stable: Deployment,
   owner: SelectorOwner,
 ): Finding =>
-  createFinding(
-    'labels-inseparable',
-    `Deployment ${discovery.request.namespace}/${stable.name}`,
-    `The canary's pods cannot be labelled in a way that separates them from ${owner.kind} ${owner.name}.`,
-    buildSelectorConflictAdvice(discovery, owner),
-  );
+  createFinding('labels-inseparable', {
+    where: `Deployment ${discovery.request.namespace}/${stable.name}`,
+    message: `The canary's pods cannot be labelled in a way that separates them from ${owner.kind} ${owner.name}.`,
+    advice: buildSelectorConflictAdvice(discovery, owner),
+  });
 
 /** Reports an existing pod or Deployment that the canary's selectors would also match. */
 export const checkCanarySelectorOverlap = (
@@ -155,11 +154,10 @@ export const checkCanarySelectorOverlap = (
   const message = `The canary's selector would also match ${overlap.description}, which is not part of the canary.`;
   const advice = 'Delete it, or change its labels.';
   return [
-    createFinding(
-      'canary-selector-overlap',
-      `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
+    createFinding('canary-selector-overlap', {
+      where: `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
       message,
       advice,
-    ),
+    }),
   ];
 };

@@ -117,17 +117,21 @@ const checkHpaCanHoldStableSize = (
   if (maximum < start) {
     const message = `${stable} ${clause} allows at most ${maximum}, so stable is about to be scaled down.`;
     findings.push(
-      createFinding('hpa-scaling-down', where, message, 'Wait for scaling to finish, or raise maxReplicas.'),
+      createFinding('hpa-scaling-down', {
+        where,
+        message,
+        advice: 'Wait for scaling to finish, or raise maxReplicas.',
+      }),
     );
   }
   if (discovery.request.unit === 'pods' && (minimum ?? 1) > start) {
     const message = `${stable} ${clause} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
-    findings.push(createFinding('hpa-scaling-up', where, message, 'Wait for scaling to finish.'));
+    findings.push(createFinding('hpa-scaling-up', { where, message, advice: 'Wait for scaling to finish.' }));
   }
   if (owner !== undefined) {
     const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the minReplicas that the rollout pins.`;
     const advice = "Configure the owner to keep minReplicas at stable's current pod count during the release.";
-    findings.push(createFinding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` }));
+    findings.push(createFinding('hpa-owned', { where, message, advice, allow: `HorizontalPodAutoscaler/${name}` }));
   }
   return findings;
 };
@@ -199,7 +203,11 @@ const planKedaAutoscaling = (
     return {
       ...NO_AUTOSCALING,
       findings: [
-        createFinding('keda-paused-replicas', where, message, 'Wait for scaling to finish, or remove the annotation.'),
+        createFinding('keda-paused-replicas', {
+          where,
+          message,
+          advice: 'Wait for scaling to finish, or remove the annotation.',
+        }),
       ],
     };
   }
@@ -231,20 +239,18 @@ const checkCanaryAutoscalerConflicts = (
   );
   return [
     ...foreignScalers.map((scaler) =>
-      createFinding(
-        'autoscaler-on-canary',
-        formatAutoscalerName(discovery, scaler),
-        `${formatAutoscalerName(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`,
-        'Delete it for the duration of the release.',
-      ),
+      createFinding('autoscaler-on-canary', {
+        where: formatAutoscalerName(discovery, scaler),
+        message: `${formatAutoscalerName(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`,
+        advice: 'Delete it for the duration of the release.',
+      }),
     ),
     ...nameConflicts.map(({ metadata: { name } }) =>
-      createFinding(
-        'canary-name-taken',
-        `HorizontalPodAutoscaler ${namespace}/${name}`,
-        `HorizontalPodAutoscaler ${namespace}/${name} already exists and was not created by this action, but the canary's autoscaler needs that name.`,
-        `Rename it, or delete it with \`kubectl -n ${namespace} delete hpa ${name}\` if it is unused.`,
-      ),
+      createFinding('canary-name-taken', {
+        where: `HorizontalPodAutoscaler ${namespace}/${name}`,
+        message: `HorizontalPodAutoscaler ${namespace}/${name} already exists and was not created by this action, but the canary's autoscaler needs that name.`,
+        advice: `Rename it, or delete it with \`kubectl -n ${namespace} delete hpa ${name}\` if it is unused.`,
+      }),
     ),
   ];
 };
@@ -262,7 +268,9 @@ export const planStableAutoscaling = (discovery: Discovery, stable: Deployment):
     const message = `Several autoscalers target Deployment ${discovery.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller supports only one, so the rollout cannot pin stable's size.`;
     return {
       ...NO_AUTOSCALING,
-      findings: [createFinding('autoscaler-multiple', names[0] ?? '', message, 'Keep only one of them.')],
+      findings: [
+        createFinding('autoscaler-multiple', { where: names[0] ?? '', message, advice: 'Keep only one of them.' }),
+      ],
     };
   }
   const scaling =

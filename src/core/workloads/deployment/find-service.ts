@@ -82,7 +82,7 @@ const findServiceByName = (
   if (service === undefined) {
     const serviceNames = discovery.services.map(({ metadata }) => metadata.name);
     const advice = formatNameSuggestion(name, serviceNames, 'The namespace', 'The namespace has no Service.');
-    return buildServiceLookupFailure('service-missing', where, `${where} does not exist.`, advice);
+    return buildServiceLookupFailure('service-missing', { where, message: `${where} does not exist.`, advice });
   }
   if (serviceSelectsLabels(service, stable.labels)) return { service, findings: [] };
   const missingLabels = listMissingSelectorLabels(service, stable);
@@ -98,7 +98,7 @@ const findServiceByName = (
     getServiceSelector(service) === null
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
       : `${where} does not select the pods of Deployment ${stable.name}.`;
-  return buildServiceLookupFailure('service-selector-mismatch', where, message, advice);
+  return buildServiceLookupFailure('service-selector-mismatch', { where, message, advice });
 };
 
 const listServicesSelectingStable = (discovery: Discovery, stable: Deployment): readonly KubeObject[] =>
@@ -175,12 +175,11 @@ const checkSameNameServiceHasPods = (discovery: Discovery, stable: Deployment): 
   const where = `Service ${discovery.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
   return [
-    createFinding(
-      'service-selects-no-pods',
+    createFinding('service-selects-no-pods', {
       where,
       message,
-      describeSameNameServiceSelectorMismatch(discovery, stable),
-    ),
+      advice: describeSameNameServiceSelectorMismatch(discovery, stable),
+    }),
   ];
 };
 
@@ -196,21 +195,19 @@ const findServiceByPodLabels = (
     const message = `${matchingServices.length} Services select the pods of ${where}: ${formatServiceNames(matchingServices)}.`;
     const replicasHint =
       discovery.request.unit === 'pods' ? '' : ' Without a route, set `route: replicas` to split by pod count.';
-    return buildServiceLookupFailure(
-      'service-ambiguous',
+    return buildServiceLookupFailure('service-ambiguous', {
       where,
       message,
-      `Set \`service\` to the Service that the route points to.${replicasHint}`,
-    );
+      advice: `Set \`service\` to the Service that the route points to.${replicasHint}`,
+    });
   }
   if (discovery.request.unit === 'pods')
     return { service: null, findings: checkSameNameServiceHasPods(discovery, stable) };
-  return buildServiceLookupFailure(
-    'service-none-found',
+  return buildServiceLookupFailure('service-none-found', {
     where,
-    `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`,
-    describeNearlyMatchingService(discovery, stable) ?? describeServicesWithoutPods(discovery, stable),
-  );
+    message: `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`,
+    advice: describeNearlyMatchingService(discovery, stable) ?? describeServicesWithoutPods(discovery, stable),
+  });
 };
 
 /** Finds the Service that sends traffic to stable, by name if `service` is set, and otherwise by its selector. */

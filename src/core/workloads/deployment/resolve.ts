@@ -61,7 +61,10 @@ const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeO
   const deleteCommand = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
-    return createFinding('canary-name-terminating', where, message, 'Re-run the job once it is deleted.', {
+    return createFinding('canary-name-terminating', {
+      where,
+      message,
+      advice: 'Re-run the job once it is deleted.',
       passes: 'perhaps',
     });
   }
@@ -71,15 +74,15 @@ const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeO
     // the pods of several Deployments. The advice is therefore to wait before deleting it.
     const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${deleteCommand}\`.`;
     const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
-    return createFinding('canary-leftover', where, message, advice);
+    return createFinding('canary-leftover', { where, message, advice });
   }
   if (isCreatedByAction) {
     const message = `${where} is left over from another rollout.`;
-    return createFinding('canary-leftover', where, message, `Delete it with \`${deleteCommand}\`.`);
+    return createFinding('canary-leftover', { where, message, advice: `Delete it with \`${deleteCommand}\`.` });
   }
   const message = `${where} already exists and was not created by this action, but the canary needs that name.`;
   const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.${kind === 'Deployment' ? USE_AS_CANARY_ADVICE : ''}`;
-  return createFinding('canary-name-taken', where, message, advice);
+  return createFinding('canary-name-taken', { where, message, advice });
 };
 
 const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {

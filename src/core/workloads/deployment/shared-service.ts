@@ -101,7 +101,7 @@ const checkServiceNotShared = (discovery: Discovery, stable: Deployment, service
     others.length === 0 && strays.every(isJobPod)
       ? JOB_PODS_ADVICE
       : buildSharedServiceAdvice(discovery, stable, others);
-  return [createFinding('service-shared', where, message, advice)];
+  return [createFinding('service-shared', { where, message, advice })];
 };
 
 export interface SharedServiceResult {
@@ -148,7 +148,7 @@ export const checkSharedServiceAndFindIstioSubsets = (
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} also selects other workloads' pods. Only traffic to subset ${toSanitizedLine(subsets.own.join(', '))} is split.`;
   const advice = discovery.request.metricsByService === true ? METRICS_BY_PODS_ADVICE : null;
-  return { subsets, findings: [createFinding('service-split-by-subset', where, message, advice)] };
+  return { subsets, findings: [createFinding('service-split-by-subset', { where, message, advice })] };
 };
 
 /**

@@ -156,7 +156,7 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment): rea
     mayStableBecomeReadyByItself(discovery, stable) && arePodsOnlyStarting(pods)
       ? ({ passes: 'perhaps' } as const)
       : {};
-  return [createFinding(rule, where, `${where} ${message}${podProblemSuffix}.`, advice, options)];
+  return [createFinding(rule, { where, message: `${where} ${message}${podProblemSuffix}.`, advice, ...options })];
 };
 
 const formatStableDeploymentName = (discovery: Discovery): string =>
@@ -185,12 +185,11 @@ const findUnsupportedWorkloadKind = (cache: ObjectCache, { request, deployments 
     (deployments.some((candidate) => findOwningKnativeService(candidate) === deployment) ? KNATIVE_SERVICE : null);
   if (workloadKind === null) return null;
   const message = `${formatNotDeploymentMessage(deployment, workloadKind)}.`;
-  return createFinding(
-    'workload-kind-unsupported',
-    `${workloadKind.title} ${namespace}/${deployment}`,
+  return createFinding('workload-kind-unsupported', {
+    where: `${workloadKind.title} ${namespace}/${deployment}`,
     message,
-    `${workloadKind.advice}.`,
-  );
+    advice: `${workloadKind.advice}.`,
+  });
 };
 
 export const buildDeploymentMissingFinding = (cache: ObjectCache, discovery: Discovery): Finding => {
@@ -207,7 +206,7 @@ export const buildDeploymentMissingFinding = (cache: ObjectCache, discovery: Dis
       ? 'Namespace default has no Deployments. It is used when the kubeconfig has no namespace, so set `namespace`.'
       : `Namespace ${namespace} has no Deployments. Check \`namespace\`.`,
   );
-  return createFinding('deployment-missing', formatStableDeploymentName(discovery), message, advice);
+  return createFinding('deployment-missing', { where: formatStableDeploymentName(discovery), message, advice });
 };
 
 /** Owners of these kinds would revert the rollout's changes, even if their owner reference lacks `controller: true`. */
@@ -217,12 +216,11 @@ export const checkStableOwnership = (discovery: Discovery, stable: Deployment): 
   (stable.object.metadata.ownerReferences ?? [])
     .filter(({ controller, kind }) => controller === true || REVERTING_OWNER_KINDS.has(kind))
     .map(({ kind, name, apiVersion }) =>
-      createFinding(
-        'controller-owns-stable',
-        formatStableDeploymentName(discovery),
-        `${formatStableDeploymentName(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would revert the rollout's changes.`,
-        buildOwnedDeploymentAdvice(findOwningKnativeService(stable)),
-      ),
+      createFinding('controller-owns-stable', {
+        where: formatStableDeploymentName(discovery),
+        message: `${formatStableDeploymentName(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would revert the rollout's changes.`,
+        advice: buildOwnedDeploymentAdvice(findOwningKnativeService(stable)),
+      }),
     );
 
 const buildOwnedDeploymentAdvice = (service: string | null): string =>

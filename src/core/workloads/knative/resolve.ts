@@ -41,7 +41,7 @@ const createKnativeServiceFindingBuilder =
   ({ namespace, deployment }: WorkloadRequest) =>
   (rule: RuleId, text: string, advice: string): Finding => {
     const where = `${KNATIVE_SERVICE_TITLE} ${namespace}/${deployment}`;
-    return createFinding(rule, where, `${where} ${text}.`, advice);
+    return createFinding(rule, { where, message: `${where} ${text}.`, advice });
   };
 
 /**
@@ -130,7 +130,7 @@ const checkLatestRevisionIsServing = (service: KubeObject, request: WorkloadRequ
   if (servingName === latestCreatedName) return [];
   const where = `${KNATIVE_SERVICE_TITLE} ${request.namespace}/${request.deployment}`;
   const message = `${where} serves revision ${servingName}, but the new version is based on the template of ${latestCreatedName}. That revision's changes are released too.`;
-  return [createFinding('knative-older-revision', where, message)];
+  return [createFinding('knative-older-revision', { where, message })];
 };
 
 const buildKnativeTarget = (

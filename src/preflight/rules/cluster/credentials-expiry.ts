@@ -21,13 +21,18 @@ export const checkClusterCredentialsExpiry = (expiresAt: Ms | null, now: Ms, pla
   const expiryText = `The cluster credentials expire in ${formatRoundedDuration(remainingMs)}`;
   if (remainingMs < requiredMs) {
     const message = `${expiryText}, but the rollout needs about ${formatRoundedDuration(requiredMs)}. It could be neither finished nor rolled back after that.`;
-    return [createFinding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE)];
+    return [createFinding('kubeconfig-expiry', { where: 'kubeconfig', message, advice: CREDENTIALS_EXPIRY_ADVICE })];
   }
   const { timeoutMs } = plan.timings;
   if (remainingMs >= timeoutMs) return [];
   const message = `${expiryText}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
   return [
-    createFinding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE, { severity: 'warning' }),
+    createFinding('kubeconfig-expiry', {
+      where: 'kubeconfig',
+      message,
+      advice: CREDENTIALS_EXPIRY_ADVICE,
+      severity: 'warning',
+    }),
   ];
 };
 
@@ -60,12 +65,12 @@ export const checkMetricsCredentialsExpiry = (
     const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
     if (remainingMs < requiredMs && isKnown && (from === 'login' || dependsOnProvider)) {
       const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
-      findings.push(createFinding('provider-credentials-expiry', where, message, advice));
+      findings.push(createFinding('provider-credentials-expiry', { where, message, advice }));
       continue;
     }
     if (isKnown && remainingMs >= timeoutMs) continue;
     const message = `${expiryText}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
-    const warning = createFinding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
+    const warning = createFinding('provider-credentials-expiry', { where, message, advice, severity: 'warning' });
     findings.push(remainingMs < requiredMs && dependsOnProvider ? withRollbackRisk(warning, 'no-series') : warning);
   }
   return findings;

@@ -1,12 +1,11 @@
 // Detects mistakes in a pod template that the API server accepts: memory units, probe ports and image names.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { collectFindings, createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { withRollbackRisk } from '../../../base/findings/rollback-risk.ts';
 import { getManifestPodTemplate } from '../../../base/kube/objects/manifest.ts';
 import { describeLikelyImageMistake } from '../../../base/kube/objects/unlikely-image.ts';
 import type { Manifest, Spec } from '../../../base/model/spec.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
-import { collectFindings, type ReportFinding } from '../define-rule.ts';
 
 const MAX_WARNINGS = 10;
 const PODS_CANNOT_START_RISK = { rollbackRisk: { cause: 'pods-do-not-start', isCertain: true } } as const;
@@ -84,7 +83,7 @@ export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>):
     const hint = describeLikelyImageMistake(image);
     if (hint === null) continue;
     const message = `\`${image}\` ${hint}`;
-    findings.push(withRollbackRisk(createFinding('image-name-suspect', 'image', message), 'image'));
+    findings.push(withRollbackRisk(createFinding('image-name-suspect', { where: 'image', message }), 'image'));
   }
   return findings;
 };

@@ -1,11 +1,12 @@
 // Detects tools that change stable's image on their own: Keel and OpenShift's image triggers.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, asString } from '../../../base/util/shape.ts';
 import { getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import type { CheckContext, ReportFinding } from '../define-rule.ts';
+import type { CheckContext } from '../define-rule.ts';
 
 const IMAGE_TRIGGERS_ANNOTATION = 'image.openshift.io/triggers';
 

@@ -1,5 +1,6 @@
 // Detects GitOps tools and operators that may revert the rollout's changes.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { FieldPath } from '../../../base/kube/objects/field-managers.ts';
 import { splitJsonPointer } from '../../../base/kube/objects/json-patch.ts';
 import {
@@ -23,7 +24,7 @@ import { formatDuration } from '../../../base/util/format.ts';
 import { isStableUpdatedInPlace } from '../../../core/rollout/machine/phases/in-place.ts';
 import { getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 import { buildGitOpsIgnoreSnippet } from './ignore-snippets.ts';
 import { checkKeelPolicy, checkOpenShiftImageTriggers } from './image-automation.ts';
 

@@ -242,16 +242,13 @@ const buildSelectorFinding = (
   message: string,
   advice: string | null,
 ): Finding =>
-  createFinding(
-    RULE_BY_UNKNOWN_PART[unknownPart],
-    formatMetricFindingLocation({ metric }),
-    `${description} ${message}`,
+  createFinding(RULE_BY_UNKNOWN_PART[unknownPart], {
+    where: formatMetricFindingLocation({ metric }),
+    message: `${description} ${message}`,
     advice,
-    {
-      severity,
-      ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
-    },
-  );
+    severity,
+    ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
+  });
 
 /**
  * Lists the matchers that require their label to exist. Prometheus treats a missing label as empty, so a matcher that

@@ -57,10 +57,9 @@ export const checkRecordedRatesUsedAsCounters = (query: CounterQuery): readonly 
   );
 
 const buildGaugeFinding = ({ metric }: CounterQuery, key: string, reason: string): Finding =>
-  createFinding(
-    'counter-is-gauge',
-    formatMetricFindingLocation({ metric }),
-    `\`${key}\` must select counters, but ${reason}.`,
-    'Select the raw counters, or use `query` for this value.',
-    { allow: METRIC_ALLOWANCES.gauge },
-  );
+  createFinding('counter-is-gauge', {
+    where: formatMetricFindingLocation({ metric }),
+    message: `\`${key}\` must select counters, but ${reason}.`,
+    advice: 'Select the raw counters, or use `query` for this value.',
+    allow: METRIC_ALLOWANCES.gauge,
+  });

@@ -29,13 +29,12 @@ export const checkMatcherExcludesFailures = (
   // of two status labels, so its other matcher is expected to have no effect.
   if (problems.length < matchers.length) return [];
   return problems.map(({ text, why, advice }) =>
-    createFinding(
-      'selector-keeps-failures',
+    createFinding('selector-keeps-failures', {
       where,
-      `${formatMetricCodeSpan(text)} excludes nothing, so every failure counts as a success: ${why}.`,
+      message: `${formatMetricCodeSpan(text)} excludes nothing, so every failure counts as a success: ${why}.`,
       advice,
-      { allow: METRIC_ALLOWANCES.unseen },
-    ),
+      allow: METRIC_ALLOWANCES.unseen,
+    }),
   );
 };
 
@@ -82,7 +81,7 @@ export const checkMatcherExcludesSuccesses = (
     const message = `${formatMetricCodeSpan(text)} excludes no successes, so every request counts as a failure: ${formatMetricText(label)} is ${formatLabelValues(values)}.`;
     const advice = `Use ${formatMetricCodeSpan(suggestion)}.`;
     findings.push(
-      createFinding('selector-keeps-successes', where, message, advice, { allow: METRIC_ALLOWANCES.unseen }),
+      createFinding('selector-keeps-successes', { where, message, advice, allow: METRIC_ALLOWANCES.unseen }),
     );
   }
   return findings;

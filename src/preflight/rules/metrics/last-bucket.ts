@@ -24,18 +24,13 @@ export const checkThresholdAboveLastBucket = (
   if (max === null || factor === null || highestBound === 0 || max < highestBound * factor) return [];
   const maxQuantile = Number((highestBound * factor).toPrecision(6));
   return [
-    createFinding(
-      'histogram-max-unreachable',
-      formatMetricFindingLocation(query),
-      `\`max: ${max}\` of ${formatMetricFindingLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
-      `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`,
-      {
-        // An unreachable `max` is only a warning if other metrics can still fail the canary, so that a working workflow
-        // is not rejected.
-        severity: isOnlyMetric ? 'error' : 'warning',
-        // Users can override this error with `allow`, because the new version may add higher histogram buckets.
-        allow: METRIC_ALLOWANCES.unseen,
-      },
-    ),
+    createFinding('histogram-max-unreachable', {
+      where: formatMetricFindingLocation(query),
+      message: `\`max: ${max}\` of ${formatMetricFindingLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
+      advice: `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`, // An unreachable `max` is only a warning if other metrics can still fail the canary, so that a working workflow
+      // is not rejected.
+      severity: isOnlyMetric ? 'error' : 'warning', // Users can override this error with `allow`, because the new version may add higher histogram buckets.
+      allow: METRIC_ALLOWANCES.unseen,
+    }),
   ];
 };

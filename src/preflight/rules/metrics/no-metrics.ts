@@ -10,5 +10,5 @@ export const checkMetricsConfigured = (
   const hasChecks = spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length > 0;
   const message = `No metrics are configured. The canary is only checked for pod readiness${hasChecks ? ' and with `checks`' : ''}.`;
   const advice = 'Add `metrics` or `load` to enable canary analysis.';
-  return [createFinding('metrics-not-configured', 'metrics', message, advice, { code: 'metric-no-data' })];
+  return [createFinding('metrics-not-configured', { where: 'metrics', message, advice, code: 'metric-no-data' })];
 };

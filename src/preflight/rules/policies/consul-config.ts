@@ -1,9 +1,10 @@
 // Detects Consul config entries that miss the canary. Consul treats the canary as a separate service, and its entries
 // apply by service name. Cited file paths refer to github.com/hashicorp/consul 1.22.0.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
-import { type CheckContext, getListedObjects, type ListedKind, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, getListedObjects, type ListedKind } from '../define-rule.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';
 
 const defineConsulKind = (kind: string, plural: string): ResourceKind =>

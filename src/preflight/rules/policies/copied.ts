@@ -1,6 +1,7 @@
 // Reports policies of stable that do not cover the canary and are not copied for it.
 
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { CopiedKind } from '../../../base/model/spec.ts';
@@ -17,7 +18,7 @@ import {
   getNetworkPolicyDirections,
   networkPolicySelectsPods,
 } from '../../../core/workloads/deployment/canary/network-policies.ts';
-import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import {
   describeSingleVersionPolicy,
   formatCopyPermissionAdvice,

@@ -1,5 +1,6 @@
 // Detects Istio DestinationRules and subsets that treat the canary differently from stable.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import { parseServiceHost } from '../../../base/kube/objects/service-host.ts';
@@ -12,7 +13,7 @@ import {
 import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../../core/workloads/deployment/read/template.ts';
-import { type CheckContext, findListedObjects, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, findListedObjects, getListedObjects } from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
 import { reportPolicyMismatch } from './mismatch.ts';
 

@@ -1,11 +1,12 @@
 // Detects Envoy Gateway load balancing that ignores a route's weights.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { getApiGroup, getCachedObject, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { matchesLabelSelector } from '../../../core/workloads/deployment/read/selectors.ts';
 import { asRecordArray, parseKubeLabelSelector } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, getListedObjects } from '../define-rule.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';
 
 export const BACKEND_TRAFFIC_POLICY = defineResourceKind(

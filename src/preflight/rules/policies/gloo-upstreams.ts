@@ -1,5 +1,6 @@
 // Detects manual settings of stable's Gloo Upstream, which the canary's Upstream would lack.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import {
   createListRef,
   getCachedList,
@@ -12,7 +13,7 @@ import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { asRecord, asString, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { getServiceRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import type { CheckContext, ReportFinding } from '../define-rule.ts';
+import type { CheckContext } from '../define-rule.ts';
 import { reportPolicyMismatch } from './mismatch.ts';
 
 const GLOO_UPSTREAM = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', plural: 'upstreams' };

@@ -1,10 +1,11 @@
 // Detects Kuma policies that apply to stable but not to the canary.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { findVersionsMatchingLabelPredicate } from '../../../core/workloads/deployment/canary/coverage.ts';
 import { asStringMap } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, getListedObjects, type ListedKind, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, getListedObjects, type ListedKind } from '../define-rule.ts';
 import { getLabelsAndHostsByVersion, type PolicyKind, reportPolicyMismatch } from './mismatch.ts';
 
 const defineKumaKind = (kind: string, plural: string): ResourceKind => ({

@@ -1,5 +1,6 @@
 // Detects Istio and Linkerd policies that cover only one version, and runs the checks for each service mesh.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
 import { asRecord, isRecord } from '../../../base/util/shape.ts';
@@ -10,7 +11,7 @@ import {
 } from '../../../core/workloads/deployment/canary/coverage.ts';
 import { matchesLabelSelector } from '../../../core/workloads/deployment/read/selectors.ts';
 import { type LabelSelector, parseKubeLabelSelector } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { CONSUL_LISTS, checkConsulConfigEntries } from './consul-config.ts';
 import { checkDestinationRules } from './destination-rules.ts';
 import { checkKumaPolicies, KUMA_LISTS } from './kuma.ts';

@@ -1,7 +1,7 @@
 // Reports findings about policies that cover only one of the two versions.
 
 import { RULE_CATALOG, type RuleId } from '../../../base/findings/catalog/index.ts';
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import { findCopyableKind } from '../../../base/kube/objects/copied-kinds.ts';
 import {
   getCachedObject,
@@ -22,7 +22,6 @@ import {
 } from '../../../core/workloads/deployment/canary/copied-policies.ts';
 import { type Coverage, getPodLabelsByVersion } from '../../../core/workloads/deployment/canary/coverage.ts';
 import { getServiceRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import type { ReportFinding } from '../define-rule.ts';
 
 /**
  * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable

@@ -1,7 +1,7 @@
 // Reports Prometheus monitors, such as ServiceMonitors, that do not scrape the canary's pods. It also reports monitors
 // whose labels make a metric's query miss the canary's series.
 
-import type { RollbackRisk } from '../../../base/findings/finding.ts';
+import type { ReportFinding, RollbackRisk } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import {
@@ -28,7 +28,7 @@ import {
 } from '../../../core/workloads/deployment/canary/metrics-services.ts';
 import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
 import { getLabelsAndHostsByVersion, isObjectCreatedForCanary } from './mismatch.ts';
 

@@ -1,12 +1,13 @@
 // Detects Cilium and Calico network policies that cover only one version.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import type { ResourceKind } from '../../../base/kube/objects/objects.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
 import type { CoverageTargets } from '../../../core/workloads/deployment/canary/copied-policies.ts';
 import { findVersionsMatchingLabelPredicate } from '../../../core/workloads/deployment/canary/coverage.ts';
 import { getCiliumPolicyCoverage } from '../../../core/workloads/deployment/canary/network-policies.ts';
-import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { parseCalicoSelector } from './calico-selector.ts';
 import {
   checkSingleVersionPolicies,

@@ -1,7 +1,7 @@
 // Checks that the policies that protect the app also protect its preview (the `preview` input). Any client that sends
 // the preview header can reach the new version, and would bypass a policy that does not cover it.
 
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import {
   createListRef,
   getApiGroup,
@@ -19,13 +19,7 @@ import { toPreviewPodPolicyRef } from '../../../core/workloads/deployment/canary
 import { withPreviewPodNamesInPlaceOfCanary } from '../../../core/workloads/deployment/preview/pod.ts';
 import { matchesLabelSelector } from '../../../core/workloads/deployment/read/selectors.ts';
 import { asRecordArray, parseKubeLabelSelector } from '../../../core/workloads/deployment/read/shape.ts';
-import {
-  buildOptionalListPermission,
-  type CheckContext,
-  defineRule,
-  findListedObjects,
-  type ReportFinding,
-} from '../define-rule.ts';
+import { buildOptionalListPermission, type CheckContext, defineRule, findListedObjects } from '../define-rule.ts';
 import { networkPoliciesCheck } from './copied.ts';
 import { meshPoliciesCheck } from './mesh.ts';
 import { defineResourceKind, isObjectCreatedForCanary, reportPolicyMismatch } from './mismatch.ts';

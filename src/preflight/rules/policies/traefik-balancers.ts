@@ -1,5 +1,6 @@
 // Detects Traefik routes that would share one load balancer once the canary is added.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { getCachedObject, type KubeObject, type ResourceKind } from '../../../base/kube/objects/objects.ts';
 import {
   BALANCER_CONFLICT_ADVICE,
@@ -8,7 +9,7 @@ import {
 } from '../../../base/kube/objects/traefik-balancers.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { type CheckContext, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, getListedObjects } from '../define-rule.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';
 
 const defineTraefikKind = (kind: string, plural: string): ResourceKind =>

@@ -1,5 +1,6 @@
 // Detects Linkerd and Istio settings under which the mesh does not split traffic as the route's weights say.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { getCachedObject, type KubeObject, SERVICE } from '../../../base/kube/objects/objects.ts';
 import { parseServiceHost } from '../../../base/kube/objects/service-host.ts';
@@ -8,7 +9,7 @@ import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/u
 import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { getServiceSelector, serviceSelectsLabels } from '../../../core/workloads/deployment/read/selectors.ts';
 import { asRecordArray, toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, getListedObjects, type ListedKind, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, getListedObjects, type ListedKind } from '../define-rule.ts';
 import { listActiveDestinations } from './destination-rules.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';
 

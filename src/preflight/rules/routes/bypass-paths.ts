@@ -1,4 +1,4 @@
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import { isNginxCanaryIngress } from '../../../base/kube/objects/nginx-ingress.ts';
@@ -18,13 +18,7 @@ import { getPodLabelsByVersion } from '../../../core/workloads/deployment/canary
 import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../../core/workloads/deployment/read/ports.ts';
 import { serviceSelectsLabels } from '../../../core/workloads/deployment/read/selectors.ts';
-import {
-  buildOptionalListPermission,
-  type CheckContext,
-  defineRule,
-  getListedObjects,
-  type ReportFinding,
-} from '../define-rule.ts';
+import { buildOptionalListPermission, type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { checkCanaryIngressesInOtherNamespaces, listClusterWideIngressReads } from './canary-ingresses.ts';
 
 const describeExternalAddress = (service: KubeObject): string | null => {

@@ -1,5 +1,6 @@
 // Detects ingress-nginx canary Ingresses in other namespaces that claim the same host and path as the route.
 
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { isNginxCanaryIngress, readIngressClass } from '../../../base/kube/objects/nginx-ingress.ts';
 import {
@@ -12,7 +13,7 @@ import {
 } from '../../../base/kube/objects/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import type { CheckContext, ReportFinding } from '../define-rule.ts';
+import type { CheckContext } from '../define-rule.ts';
 
 /**
  * Returns a request that lists Ingresses in all namespaces, if the router is ingress-nginx. Most credentials lack that

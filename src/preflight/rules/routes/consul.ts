@@ -1,3 +1,4 @@
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { formatObjectRef, type KubeObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -10,7 +11,7 @@ import {
 } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { asStringMap } from '../../../core/workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../../core/workloads/deployment/read/template.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 
 // Checks how Consul would register the canary's pods. Cited files are under control-plane/ in
 // github.com/hashicorp/consul-k8s at a507b1d.

@@ -1,4 +1,6 @@
 // Checks routes that are in a different namespace from their Service.
+
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { GATEWAY_API } from '../../../base/kube/objects/cross-namespace.ts';
 import {
   createListRef,
@@ -9,7 +11,7 @@ import {
 } from '../../../base/kube/objects/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
-import { type CheckContext, defineRule, findListedObjects, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule, findListedObjects } from '../define-rule.ts';
 
 const REFERENCE_GRANT = { apiVersion: `${GATEWAY_API}/v1beta1`, kind: 'ReferenceGrant', plural: 'referencegrants' };
 

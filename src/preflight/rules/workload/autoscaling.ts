@@ -1,8 +1,9 @@
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
 import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
 import { MAX_REPLICAS_PATH } from '../../../core/workloads/deployment/scaling.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 
 /**
  * Warns if the rollout pauses stable's autoscaler or pins its `maxReplicas`, because stable then cannot scale up under

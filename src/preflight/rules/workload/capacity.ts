@@ -1,3 +1,4 @@
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import {
   getCachedList,
@@ -18,7 +19,7 @@ import {
 } from '../../../core/workloads/deployment/capacity.ts';
 import type { ResourceAmounts } from '../../../core/workloads/deployment/read/pod-resources.ts';
 import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 import { ALL_NODES, ALL_PODS, countSchedulablePods, selectEligibleNodes } from './nodes.ts';
 
 /**

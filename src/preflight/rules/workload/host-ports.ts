@@ -1,3 +1,4 @@
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { PodSpec } from '../../../base/kube/objects/built-in.ts';
 import { formatObjectRef, getCachedList, type ObjectCache, toCacheKey } from '../../../base/kube/objects/objects.ts';
 import { listContainersAndSidecars, listObjectItems } from '../../../base/kube/objects/pods.ts';
@@ -10,7 +11,7 @@ import {
   parseKubeLabelSelector,
   resolveMaxUnavailableAndSurge,
 } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 import { ALL_NODES, selectEligibleNodes } from './nodes.ts';
 
 /**

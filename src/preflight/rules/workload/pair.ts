@@ -1,3 +1,4 @@
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import {
   createListRef,
   createObjectRef,
@@ -12,7 +13,7 @@ import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import { serviceSelectsLabels } from '../../../core/workloads/deployment/read/selectors.ts';
 import { parseDeployment } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 
 const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 

@@ -1,3 +1,4 @@
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { listChangedPaths } from '../../../base/kube/objects/changed-paths.ts';
 import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
@@ -15,7 +16,7 @@ import {
   listPodSpecContainers,
   toSanitizedLine,
 } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 
 /** The parts of a pod that also exist in a pod template, and can therefore be compared with it. */
 interface PodParts {

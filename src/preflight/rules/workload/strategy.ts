@@ -1,3 +1,4 @@
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind, type PodSpec } from '../../../base/kube/objects/built-in.ts';
 import { createListRef, formatObjectRef, getCachedList, POD, REPLICA_SET } from '../../../base/kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../../base/kube/objects/pods.ts';
@@ -8,7 +9,7 @@ import { findVersionDeployment, getDeploymentRef } from '../../../core/workloads
 import { getCanaryPodSpec } from '../../../core/workloads/deployment/capacity.ts';
 import { listDeploymentPods } from '../../../core/workloads/deployment/read/discovery.ts';
 import { type Deployment, toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
+import { type CheckContext, defineRule } from '../define-rule.ts';
 import { checkUpdateAvailability } from './update-gap.ts';
 
 /**

@@ -2,7 +2,7 @@
 
 import { isListedInAllowInput } from '../../../base/findings/allow.ts';
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import {
@@ -22,7 +22,7 @@ import {
   resolveMaxUnavailableAndSurge,
   usesRecreateStrategy,
 } from '../../../core/workloads/deployment/read/shape.ts';
-import type { CheckContext, ReportFinding } from '../define-rule.ts';
+import type { CheckContext } from '../define-rule.ts';
 
 /** The `allow` entry that accepts failed requests during promotion. */
 const DOWNTIME_ALLOWANCE = 'downtime';

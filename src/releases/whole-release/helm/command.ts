@@ -51,7 +51,7 @@ const parseGoDuration = (text: string): Ms =>
   );
 
 export const buildHelmArgumentsFinding = (message: string, advice: string): Finding =>
-  createFinding('helm-arguments', 'helm', message, advice);
+  createFinding('helm-arguments', { where: 'helm', message, advice });
 
 const checkHelmFlags = (flags: readonly HelmFlag[]): readonly Finding[] => {
   const findings: Finding[] = [];

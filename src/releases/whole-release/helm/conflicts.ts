@@ -46,10 +46,9 @@ export const buildFieldConflictFinding = (ref: ObjectRef, conflicts: readonly Fi
   const keepAdvice = isReplicasConflict
     ? 'If an autoscaler sets `replicas`, remove it from the chart'
     : 'To keep the live value, put it into the chart';
-  return createFinding(
-    'helm-field-conflict',
-    formatObjectName(ref),
-    `Helm would fail on ${formatObjectName(ref)}, because the chart changes a field of another manager: ${fields.join(', ')}`,
-    `To overwrite it, add \`--force-conflicts\` to \`helm\`. ${keepAdvice}`,
-  );
+  return createFinding('helm-field-conflict', {
+    where: formatObjectName(ref),
+    message: `Helm would fail on ${formatObjectName(ref)}, because the chart changes a field of another manager: ${fields.join(', ')}`,
+    advice: `To overwrite it, add \`--force-conflicts\` to \`helm\`. ${keepAdvice}`,
+  });
 };

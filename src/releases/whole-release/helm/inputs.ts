@@ -45,7 +45,9 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
     const localEntry = hasRepository ? null : context.tools.readPath(chart);
     if (localEntry === null && !hasRepository && /^[./]/.test(chart)) {
       const advice = 'Check the path, and add a checkout step before this one';
-      return problem(createFinding('helm-failed', 'helm', 'The path of the chart does not exist', advice));
+      return problem(
+        createFinding('helm-failed', { where: 'helm', message: 'The path of the chart does not exist', advice }),
+      );
     }
     if (localEntry !== null && has('--verify')) {
       const verifyResult = await runHelm(context, folder, ['verify', chart, ...forwardFlags(['--keyring'])]);

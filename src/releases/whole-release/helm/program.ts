@@ -64,10 +64,14 @@ export const reportHelmFailure = (
 ): Result<never, Finding> => {
   if (result.kind === 'not-installed') {
     const advice = 'Install Helm 3.13 or later in an earlier step, for example with azure/setup-helm';
-    return problem(createFinding('program-not-installed', 'helm', '`helm` is not on the PATH', advice));
+    return problem(
+      createFinding('program-not-installed', { where: 'helm', message: '`helm` is not on the PATH', advice }),
+    );
   }
   logToolError('Helm', result.error);
-  return problem(createFinding('helm-failed', 'helm', `Helm could not ${action}. The log has its error`));
+  return problem(
+    createFinding('helm-failed', { where: 'helm', message: `Helm could not ${action}. The log has its error` }),
+  );
 };
 
 /** Helm may print lines such as `Release "x" does not exist` before the JSON. */

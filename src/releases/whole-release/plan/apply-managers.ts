@@ -25,10 +25,9 @@ export const checkFieldsOfOtherApplyManagers = (items: readonly PlannedObject[])
     if (manager === undefined) return [];
     const name = formatObjectName(ref);
     const message = `${name} keeps fields that the files do not have, because ${describeFieldManager(manager)} applied them`;
-    return createFinding(
-      'apply-keeps-fields',
-      name,
+    return createFinding('apply-keeps-fields', {
+      where: name,
       message,
-      'If the files once had them, remove them with `kubectl edit`',
-    );
+      advice: 'If the files once had them, remove them with `kubectl edit`',
+    });
   });

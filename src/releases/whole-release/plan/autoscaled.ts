@@ -65,10 +65,14 @@ export const checkAutoscaledReplicas = (
   const sizes = `from ${getReplicaCount(live)} to ${getReplicaCount(next)} pods`;
   if (helm?.rollbackTo === undefined) {
     const message = `${where} keeps the size that its autoscaler set. Its \`replicas\` would have shrunk it ${sizes}`;
-    return [createFinding('replicas-left-to-autoscaler', where, message)];
+    return [createFinding('replicas-left-to-autoscaler', { where, message })];
   }
   const message = `\`helm rollback\` shrinks ${where} ${sizes}. Its size is restored at once, but requests may fail until the new pods are ready`;
   return [
-    createFinding('rollback-resets-replicas', where, message, 'To avoid that, release the earlier commit instead'),
+    createFinding('rollback-resets-replicas', {
+      where,
+      message,
+      advice: 'To avoid that, release the earlier commit instead',
+    }),
   ];
 };

@@ -30,12 +30,11 @@ export const buildPendingRevisionFinding = (
   namespace: string,
   { number, status }: HelmRevision,
 ): Finding =>
-  createFinding(
-    'helm-release-pending',
-    'helm',
-    `Revision ${number} of the Helm release ${release} is in ${status}`,
-    `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
-  );
+  createFinding('helm-release-pending', {
+    where: 'helm',
+    message: `Revision ${number} of the Helm release ${release} is in ${status}`,
+    advice: `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
+  });
 
 type RenderedSource = Omit<HelmRollbackSource, 'rollback'> & Partial<HelmRollbackSource>;
 
@@ -64,7 +63,13 @@ const renderChartForPlan = async (
     const live = await application.cluster.read(ref, signal);
     if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
     const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
-    warnings.push(createFinding('helm-generated-value', 'helm', message, 'Make the chart keep them with `lookup`'));
+    warnings.push(
+      createFinding('helm-generated-value', {
+        where: 'helm',
+        message,
+        advice: 'Make the chart keep them with `lookup`',
+      }),
+    );
     return withLiveSecretValues(document, secret, live.value);
   });
   const pinnedSource = await application.useGenerated(documents);

@@ -59,12 +59,11 @@ const checkReleaseContainsDeployment = (
   );
   const message = `The release has no Deployment ${name} in the namespace ${namespace}. Its Deployments: ${deploymentNames.slice(0, 20).join(', ') || 'none'}`;
   return [
-    createFinding(
-      'application-deployment-missing',
-      'deployment',
+    createFinding('application-deployment-missing', {
+      where: 'deployment',
       message,
-      'Set `deployment` to the one that gets the canary',
-    ),
+      advice: 'Set `deployment` to the one that gets the canary',
+    }),
   ];
 };
 

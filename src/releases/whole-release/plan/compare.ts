@@ -98,12 +98,11 @@ export const createObjectRefResolver = async (
 };
 
 export const buildUnknownKindFinding = ({ apiVersion, kind, metadata }: KubeObject): Finding =>
-  createFinding(
-    'application-kind-unknown',
-    `${kind} ${metadata.name}`,
-    `The cluster does not serve ${kind} in ${apiVersion}`,
-    'Install its CRD, or fix `apiVersion`',
-  );
+  createFinding('application-kind-unknown', {
+    where: `${kind} ${metadata.name}`,
+    message: `The cluster does not serve ${kind} in ${apiVersion}`,
+    advice: 'Install its CRD, or fix `apiVersion`',
+  });
 
 export const formatObjectName = (ref: ObjectRef): string =>
   ref.namespace === '' ? `${ref.kind} ${ref.name}` : formatObjectRef(ref);
@@ -128,7 +127,7 @@ export const buildObjectErrorFinding = (
   const advice = isImmutable
     ? `A Job cannot be changed. To run it again before the canary, add \`migrations: job/${ref.name}\`. To run it after each release, annotate it with \`helm.sh/hook: post-upgrade\``
     : null;
-  return createFinding('application-object-refused', formatObjectName(ref), message, advice);
+  return createFinding('application-object-refused', { where: formatObjectName(ref), message, advice });
 };
 
 export interface PlannedObjectsResult {

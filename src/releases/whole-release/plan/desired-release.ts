@@ -41,12 +41,11 @@ export const loadDesiredRelease = async (
     const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
     const advice = `Add \`helm: upgrade ${release}\` to this step`;
     return problem([
-      createFinding(
-        'rollback-needs-helm',
-        'helm',
-        'Helm made the last release, and this step has no `helm` input',
+      createFinding('rollback-needs-helm', {
+        where: 'helm',
+        message: 'Helm made the last release, and this step has no `helm` input',
         advice,
-      ),
+      }),
     ]);
   }
   const source = await application.loadSource(namespace);

@@ -35,7 +35,7 @@ const findWorkloadsInFollowersInput = async (
     /[=(!]/.test(text) ||
     entries.every((entry) => !entry.includes('/') || /^[^/]+\.(?!apps\/|batch\/)[^/]+\//.test(entry));
   const createFollowerError = (message: string, advice: string): ResultOrFindings<never> =>
-    problem([createFinding('follower-invalid', 'followers', message, advice)]);
+    problem([createFinding('follower-invalid', { where: 'followers', message, advice })]);
   const images = spec.images.map(({ image }) => image);
   const runsReleasedImage = (workload: KubeObject): boolean => matchImagesByRepository(workload, images).length > 0;
   const readNamedFollower = async (entry: string): Promise<ResultOrFindings<readonly KubeObject[]>> => {

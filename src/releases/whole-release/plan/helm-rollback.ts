@@ -159,7 +159,11 @@ export const loadHelmRollback = async (
   if (revisions.value === null) {
     const message = `The Helm release ${release} has no earlier successful revision`;
     return problem([
-      createFinding('rollback-no-helm-revision', 'helm', message, 'Release the earlier version with `command: run`'),
+      createFinding('rollback-no-helm-revision', {
+        where: 'helm',
+        message,
+        advice: 'Release the earlier version with `command: run`',
+      }),
     ]);
   }
   const current = await application.readRevision(helm, revisions.value.current);

@@ -92,14 +92,18 @@ export const checkJobSchedule = ({ migrations }: DesiredRelease, plan: PlannedAp
       plan.via === 'helm'
         ? 'To run a Job before the canary, make it a `pre-upgrade` hook'
         : 'To run a Job before the canary, name it in `migrations`';
-    findings.push(createFinding('job-after-canary', plan.via, message, advice));
+    findings.push(createFinding('job-after-canary', { where: plan.via, message, advice }));
   }
   for (const { object, annotation } of migrations) {
     if (annotation?.releases !== 'none') continue;
     const name = `Job ${getNameOrPrefix(object)}`;
     const message = `${name} is not run, because its hook annotation names no install, upgrade or sync`;
     findings.push(
-      createFinding('job-hook-not-run', name, message, 'To run it after each release, make it a `PostSync` hook'),
+      createFinding('job-hook-not-run', {
+        where: name,
+        message,
+        advice: 'To run it after each release, make it a `PostSync` hook',
+      }),
     );
   }
   return findings;
@@ -128,10 +132,9 @@ export const checkHooksReplacingStableConfig = (
     .filter(({ ref }) => stables.some((stable) => workloadReadsConfig(stable, ref)))
     .filter(({ ref }) => migrations.some((hook) => hook.when === 'before' && toCacheKey(hook.ref) === toCacheKey(ref)))
     .map(({ ref }) =>
-      createFinding(
-        'helm-hook-changes-config',
-        'helm',
-        `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It changes before the canary starts, so a new pod of stable gets its new content`,
-        'Give the hook an object of its own',
-      ),
+      createFinding('helm-hook-changes-config', {
+        where: 'helm',
+        message: `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It changes before the canary starts, so a new pod of stable gets its new content`,
+        advice: 'Give the hook an object of its own',
+      }),
     );

@@ -81,7 +81,7 @@ const checkReleasedTags = ({ named, canaries }: Pick<ApplicationPlan, 'named' | 
       const message = canaries.some((canary) => canary.ref === ref)
         ? `${image} is a moving tag. A stable pod that restarts may pull the new build, even after a failed canary`
         : `If ${image} was pushed again, that build was not released`;
-      return createFinding('image-mutable-tag', 'image', message, OWN_TAG_ADVICE);
+      return createFinding('image-mutable-tag', { where: 'image', message, advice: OWN_TAG_ADVICE });
     }),
   );
 
@@ -92,12 +92,14 @@ const checkBuildIsKnown = ({ stable, next }: PlannedCanary, pins: readonly Image
     return [];
   const message = `The earlier build of ${image} is not on record, so the rollback would start the current one again`;
   const advice = 'Release the earlier build by its digest';
-  return [createFinding('rollback-build-unknown', 'command', message, advice, { allow: 'rollback-build-unknown' })];
+  return [
+    createFinding('rollback-build-unknown', { where: 'command', message, advice, allow: 'rollback-build-unknown' }),
+  ];
 };
 
 const buildHelmRollbackTagFinding = ({ image }: ImagePin): Finding => {
   const message = `\`helm rollback\` writes ${image} without its digest. The digest is added at once, but a pod of the current build may start in between`;
-  return createFinding('image-mutable-tag', 'image', message, OWN_TAG_ADVICE);
+  return createFinding('image-mutable-tag', { where: 'image', message, advice: OWN_TAG_ADVICE });
 };
 
 export const planMovingTags = async (

@@ -23,13 +23,12 @@ export const checkObjectNamespaces = (
     .flatMap((object) => locate(object) ?? [])
     .filter((ref) => ref.namespace !== '' && ref.namespace !== namespace)
     .map((ref) =>
-      createFinding(
-        'application-other-namespace',
-        formatObjectName(ref),
-        `${formatObjectName(ref)} names another namespace than ${namespace}, which this release is for`,
-        isFromChart
+      createFinding('application-other-namespace', {
+        where: formatObjectName(ref),
+        message: `${formatObjectName(ref)} names another namespace than ${namespace}, which this release is for`,
+        advice: isFromChart
           ? 'Remove `metadata.namespace` from the Job'
           : 'Remove `metadata.namespace` from the object. To release several namespaces, remove the input `namespace`, and name one in every object',
-      ),
+      }),
     );
 };

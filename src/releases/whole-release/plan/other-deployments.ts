@@ -72,7 +72,7 @@ const checkServicesWithoutCanary = (
   if (names.length === 0) return [];
   const message = `These Deployments serve traffic, and get their new version without a canary: ${names.join(', ')}`;
   const advice = `To test them too, write \`deployment: ${[...listNamedDeployments(spec), ...names].join(', ')}\``;
-  return [createFinding('service-without-canary', 'deployment', message, advice)];
+  return [createFinding('service-without-canary', { where: 'deployment', message, advice })];
 };
 
 const buildStaleReaderFinding = (workload: KubeObject, changedConfig: readonly ObjectRef[]): Finding => {
@@ -80,7 +80,7 @@ const buildStaleReaderFinding = (workload: KubeObject, changedConfig: readonly O
   const config = changedConfig.filter((ref) => workloadReadsConfig(workload, ref));
   const message = `${workload.kind} ${name} also reads ${formatObjectNames(config)}, and is not restarted. It gets the new content untested, at the latest when a pod starts`;
   const advice = `Release it too, or run \`kubectl rollout restart --namespace ${namespace} ${workload.kind.toLowerCase()}/${name}\``;
-  return createFinding('config-reader-not-restarted', `${workload.kind} ${name}`, message, advice);
+  return createFinding('config-reader-not-restarted', { where: `${workload.kind} ${name}`, message, advice });
 };
 
 export const findAffectedOtherDeployments = (planning: PlanningContext, effects: ReleaseEffects): OtherDeployments => {
@@ -132,7 +132,10 @@ export const checkReleasedByOtherStep = (
   let advice = `Check ${ref.name} now`;
   if (unnamed.length > 0)
     advice += `. Then replace both steps with one that has \`deployment: ${[...unnamed, ...named].join(', ')}\``;
-  const finding = createFinding('released-without-canary', 'deployment', message, advice, {
+  const finding = createFinding('released-without-canary', {
+    where: 'deployment',
+    message,
+    advice,
     allow: `Deployment/${ref.name}`,
   });
   // A step that names both is already corrected, and one with changes of its own must still be able to release them.

@@ -199,7 +199,11 @@ export const planMultiObjectRelease = async (
   }
   const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
   return problem([
-    createFinding('application-too-large', desiredResult.value.via, message, 'Release a part of it in a separate step'),
+    createFinding('application-too-large', {
+      where: desiredResult.value.via,
+      message,
+      advice: 'Release a part of it in a separate step',
+    }),
   ]);
 };
 

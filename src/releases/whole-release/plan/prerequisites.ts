@@ -103,7 +103,11 @@ const checkLatePolicy = (item: PlannedObject, changes: readonly ApplicationChang
   const where = `NetworkPolicy ${ref.name}`;
   const message = `${where} could block running pods, so it is applied only at promotion. The canary runs without it`;
   return [
-    createFinding('policy-after-canary', where, message, 'If the new version needs it, release the policy first'),
+    createFinding('policy-after-canary', {
+      where,
+      message,
+      advice: 'If the new version needs it, release the policy first',
+    }),
   ];
 };
 
@@ -114,12 +118,11 @@ const listRequiredConfigKeys = (workload: KubeObject, config: Pick<ObjectRef, 'k
   )?.keys ?? [];
 
 const buildLatePrerequisiteFinding = ({ kind, metadata }: KubeObject, need: string, source: ObjectRef): Finding =>
-  createFinding(
-    'prerequisite-after-canary',
-    `${source.kind} ${source.name}`,
-    `${kind} ${metadata.name} needs ${need} to start, but ${source.kind} ${source.name} cannot change before the promotion`,
-    `Use two releases. First add ${need}, and keep what stable uses. Then release ${metadata.name}`,
-  );
+  createFinding('prerequisite-after-canary', {
+    where: `${source.kind} ${source.name}`,
+    message: `${kind} ${metadata.name} needs ${need} to start, but ${source.kind} ${source.name} cannot change before the promotion`,
+    advice: `Use two releases. First add ${need}, and keep what stable uses. Then release ${metadata.name}`,
+  });
 
 /** Reports the workloads that need a generated Secret, or one of its keys, which only the promotion would add. */
 const checkLateGeneratedSecret = (

@@ -67,12 +67,11 @@ export const isObjectPrunable = (live: KubeObject): boolean =>
   KUBECTL_PRUNABLE_KINDS.some(({ apiVersion, kind }) => apiVersion === live.apiVersion && kind === live.kind);
 
 const buildObjectNotPrunedFinding = (reason: string, refs: readonly ObjectRef[]): Finding =>
-  createFinding(
-    'prune-keeps-object',
-    'prune',
-    `\`prune\` does not delete ${formatObjectNames(refs)}, because ${reason}`,
-    `If that is not needed after the promotion, run:\n${formatDeleteCommands(refs)}`,
-  );
+  createFinding('prune-keeps-object', {
+    where: 'prune',
+    message: `\`prune\` does not delete ${formatObjectNames(refs)}, because ${reason}`,
+    advice: `If that is not needed after the promotion, run:\n${formatDeleteCommands(refs)}`,
+  });
 
 /**
  * Lists the ConfigMaps and Secrets that only the previous version's pods read, such as the last output of a Kustomize
@@ -97,11 +96,10 @@ export const listConfigForRollback = (
 };
 
 const buildKeptConfigFinding = ({ kind, name }: ConfigName): Finding =>
-  createFinding(
-    'prune-keeps-previous-config',
-    'prune',
-    `${kind} ${name} stays until the next release, because \`command: rollback\` needs it`,
-  );
+  createFinding('prune-keeps-previous-config', {
+    where: 'prune',
+    message: `${kind} ${name} stays until the next release, because \`command: rollback\` needs it`,
+  });
 
 /**
  * The search also covers kinds that are in the manifests but that kubectl would not prune. Obsolete objects of those

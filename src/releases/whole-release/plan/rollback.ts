@@ -38,15 +38,14 @@ import type { DesiredRelease, PlanningContext } from './planning.ts';
 import type { Deletions } from './prune.ts';
 
 export const buildRollbackIncompleteFinding = (skippedAction: string, advice: string): Finding =>
-  createFinding('rollback-incomplete', 'command', `The rollback does not ${skippedAction}`, advice);
+  createFinding('rollback-incomplete', { where: 'command', message: `The rollback does not ${skippedAction}`, advice });
 
 export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
-  createFinding(
-    'rollback-released-apart',
-    'deployment',
-    `The last release of ${names.join(', ')} was not made together with the other Deployments`,
-    `Roll back ${names.join(', ')} in a separate step first, or release the earlier commit`,
-  );
+  createFinding('rollback-released-apart', {
+    where: 'deployment',
+    message: `The last release of ${names.join(', ')} was not made together with the other Deployments`,
+    advice: `Roll back ${names.join(', ')} in a separate step first, or release the earlier commit`,
+  });
 
 /** Reports the missing permissions together, with their Role. If none is missing, reports the errors as they are. */
 const rejectUnreadable = async (
@@ -143,18 +142,17 @@ const checkUnknownObjects = (
   for (const { ref, live } of unknownObjects) {
     if (ref.kind === DEPLOYMENT.kind && listNamedDeployments(spec).includes(ref.name) && hadCanary(record, ref))
       findings.push(
-        createFinding(
-          'rollback-no-revision',
-          formatObjectRef(ref),
-          `${formatObjectRef(ref)} has no earlier ReplicaSet, and no rollback record`,
+        createFinding('rollback-no-revision', {
+          where: formatObjectRef(ref),
+          message: `${formatObjectRef(ref)} has no earlier ReplicaSet, and no rollback record`,
           advice,
-        ),
+        }),
       );
     const isLost = ref.kind === 'Secret' && (live === null || record.rollbackRecords !== undefined);
     if (!isLost || !restored.some((workload) => workloadReadsConfig(workload, ref))) continue;
     const message = `The earlier version reads Secret ${ref.name}, whose earlier content is not on record`;
     findings.push(
-      createFinding('rollback-secret-unknown', 'command', message, advice, { allow: `Secret/${ref.name}` }),
+      createFinding('rollback-secret-unknown', { where: 'command', message, advice, allow: `Secret/${ref.name}` }),
     );
   }
   return findings;
@@ -286,6 +284,10 @@ export const checkRollbackRestoresSomething = ({ plan, hasChanges }: Application
   if (plan.undoes === undefined || hasChanges || plan.changes.length > 0) return [];
   const message = 'The rollback cannot undo any change of the last release';
   return [
-    createFinding('rollback-restores-nothing', 'command', message, 'Release the earlier commit with `command: run`'),
+    createFinding('rollback-restores-nothing', {
+      where: 'command',
+      message,
+      advice: 'Release the earlier commit with `command: run`',
+    }),
   ];
 };

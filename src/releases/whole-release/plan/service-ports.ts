@@ -67,10 +67,12 @@ const checkTargetPortMoves = (change: PortChange, { stable, next }: PlannedCanar
   const state = `${where} moves its target port ${moves.map(({ from, to }) => `from ${from} to ${to}`).join(', ')}`;
   if (change.service === service && (isStableUpdatedUnderTraffic(plan) || selectors !== undefined)) {
     const message = `${state}. It must reach both versions during this rollout, and can send to only one port`;
-    return [createFinding('target-port-shared', where, message, NAMED_PORT_ADVICE, { allow: `Service/${service}` })];
+    return [
+      createFinding('target-port-shared', { where, message, advice: NAMED_PORT_ADVICE, allow: `Service/${service}` }),
+    ];
   }
   const message = `${state}. Clients that bypass the route lose requests while stable's pods are replaced`;
-  return [createFinding('target-port-moves', where, message, NAMED_PORT_ADVICE)];
+  return [createFinding('target-port-moves', { where, message, advice: NAMED_PORT_ADVICE })];
 };
 
 export const checkServiceChanges = (
@@ -87,5 +89,5 @@ export const checkServiceChanges = (
   const message = `The release removes ${subject}. Requests to it fail until their route or client has switched`;
   const advice =
     'To lose none, use two releases. First add the new Service or port and switch to it. Then remove the old one';
-  return [...findings, createFinding('service-address-removed', where, message, advice)];
+  return [...findings, createFinding('service-address-removed', { where, message, advice })];
 };

@@ -93,7 +93,9 @@ export const correctRevisionObjects = async (
     const corrected = await correctManifest(editableRollback, ref, manifest, live.kind === 'ok' ? live.value : null);
     if (corrected === manifest || isEditable) return ok([corrected]);
     const message = `\`helm rollback\` could lose data of ${formatObjectName(ref)}, and Helm's storage cannot be read to prevent that`;
-    return problem([createFinding('helm-failed', 'helm', message, 'Release the earlier image with `command: run`')]);
+    return problem([
+      createFinding('helm-failed', { where: 'helm', message, advice: 'Release the earlier image with `command: run`' }),
+    ]);
   };
   return concatResultLists(await mapInBatches(objects, correctObject));
 };

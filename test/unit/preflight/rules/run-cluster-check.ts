@@ -1,5 +1,6 @@
 import { routers } from '../../../../src/adapters/routers/index.ts';
 import type { Finding } from '../../../../src/base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../../../src/base/findings/finding.ts';
 import {
   getApiGroup,
   type KubeObject,
@@ -15,7 +16,7 @@ import type { ClusterCheck } from '../../../../src/base/ports/rule.ts';
 import { mergeCaches } from '../../../../src/core/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../../src/core/workloads/index.ts';
 import { selectServedRouteKinds } from '../../../../src/preflight/path-kinds.ts';
-import { type CheckContext, collectFindings, type ReportFinding } from '../../../../src/preflight/rules/define-rule.ts';
+import type { CheckContext } from '../../../../src/preflight/rules/define-rule.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import { buildThreeStepPlan } from '../../core/rollout/plan.ts';
 import {

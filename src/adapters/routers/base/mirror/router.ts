@@ -41,12 +41,11 @@ interface MirroredRoute {
 }
 
 const buildMirrorUnsupportedFinding = (ref: ObjectRef, reason: string): Finding =>
-  createFinding(
-    'mirror-route-unsupported',
-    formatObjectRef(ref),
-    `${formatObjectRef(ref)} cannot mirror requests to the canary: ${reason}`,
-    'Leave `mirror` out.',
-  );
+  createFinding('mirror-route-unsupported', {
+    where: formatObjectRef(ref),
+    message: `${formatObjectRef(ref)} cannot mirror requests to the canary: ${reason}`,
+    advice: 'Leave `mirror` out.',
+  });
 
 /**
  * Adds traffic mirroring to a router. The route gets its mirror entries for the canary at the start of the rollout, at

@@ -189,7 +189,8 @@ export const checkWeightedRoutes = (
   target.routes.flatMap((ref) => {
     const adapter = findAdapter(ref);
     const route = readWeightedRoute(cache, ref, adapter, target);
-    if (!route.ok) return [createFinding(route.problem.rule, formatObjectRef(ref), route.problem.text)];
+    if (!route.ok)
+      return [createFinding(route.problem.rule, { where: formatObjectRef(ref), message: route.problem.text })];
     if (adapter === null) return [];
     if (target.service === null || target.canaryService === null)
       return [createRouteFinding('route-needs-service', route.value, ' needs a Service that selects the stable pods')];

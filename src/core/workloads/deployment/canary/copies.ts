@@ -245,7 +245,7 @@ const checkCopiedResourcesFitInSavedState = (
   const bytes = computeJsonByteSize(copies);
   const message = `The canary needs ${copies.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MAX_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
   const advice = 'Copy fewer kinds, or change the large policies to select the canary too.';
-  return [createFinding('copies-too-large', `namespace ${namespace}`, message, advice)];
+  return [createFinding('copies-too-large', { where: `namespace ${namespace}`, message, advice })];
 };
 
 /**
@@ -256,11 +256,10 @@ const checkPdbsAllowEviction = (copies: readonly CopiedResource[]): readonly Fin
   copies
     .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && hasZeroMaxUnavailable(body))
     .map(({ ref }) =>
-      createFinding(
-        'pdb-blocks-eviction',
-        formatObjectRef(ref),
-        `${formatObjectRef(ref)}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`,
-      ),
+      createFinding('pdb-blocks-eviction', {
+        where: formatObjectRef(ref),
+        message: `${formatObjectRef(ref)}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`,
+      }),
     );
 
 const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>

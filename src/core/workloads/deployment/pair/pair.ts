@@ -49,12 +49,11 @@ const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding 
     closestName === null
       ? 'Remove `canary-deployment` to let the rollout create a temporary canary.'
       : `Did you mean "${closestName}"? Or remove \`canary-deployment\` to let the rollout create a temporary canary.`;
-  return createFinding(
-    'pair-missing',
-    formatExistingCanaryName(discovery),
-    `${formatExistingCanaryName(discovery)} does not exist.`,
+  return createFinding('pair-missing', {
+    where: formatExistingCanaryName(discovery),
+    message: `${formatExistingCanaryName(discovery)} does not exist.`,
     advice,
-  );
+  });
 };
 
 /**
@@ -83,16 +82,16 @@ const checkCanaryOwnership = (discovery: Discovery, canary: Deployment): readonl
   if (owner !== undefined) {
     const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the rollout's changes.`;
     const advice = 'Use a Deployment without an owner, or remove `canary-deployment`.';
-    findings.push(createFinding('controller-owns-canary', where, message, advice));
+    findings.push(createFinding('controller-owns-canary', { where, message, advice }));
   }
   if (canary.object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE) {
     const message = `${where} is a temporary canary. The rollout that created it will delete it.`;
-    findings.push(createFinding('pair-made-by-rollout', where, message, 'Remove `canary-deployment`.'));
+    findings.push(createFinding('pair-made-by-rollout', { where, message, advice: 'Remove `canary-deployment`.' }));
   }
   if (foreignTokens.length > 0) {
     const message = `${where} is locked by a rollout of another Deployment (${formatNameList(foreignTokens)}).`;
     const advice = 'Wait for that rollout to end. If none is in progress, remove these labels.';
-    findings.push(createFinding('pair-in-use', where, message, advice));
+    findings.push(createFinding('pair-in-use', { where, message, advice }));
   }
   return findings;
 };
@@ -100,7 +99,7 @@ const checkCanaryOwnership = (discovery: Discovery, canary: Deployment): readonl
 const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
   const where = formatExistingCanaryName(discovery);
   const buildUnhealthyFindings = (text: string, advice: string): readonly Finding[] => [
-    createFinding('pair-not-healthy', where, `${where} ${text}.`, advice),
+    createFinding('pair-not-healthy', { where, message: `${where} ${text}.`, advice }),
   ];
   const { status, replicas } = canary;
   if (canary.object.metadata.deletionTimestamp !== undefined)
@@ -113,7 +112,7 @@ const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment): re
   }
   if (isDeploymentRolledOut(canary)) return [];
   const text = `${where} has only ${status.ready} of ${replicas} pods ready, and will be restored to that state after the rollout.`;
-  return [createFinding('pair-pods-not-ready', where, text)];
+  return [createFinding('pair-pods-not-ready', { where, message: text })];
 };
 
 const checkCanaryHasReleasedContainers = (
@@ -128,7 +127,7 @@ const checkCanaryHasReleasedContainers = (
       const closestName = findClosestName(container, names) ?? (names.length === 1 ? names[0] : null);
       const message = `${formatExistingCanaryName(discovery)} has no container "${container}", which is being released. Its containers: ${formatNameList(names)}.`;
       const advice = `Rename ${closestName == null ? 'the container that runs this image' : `container "${closestName}"`} to "${container}". Or delete that Deployment, and remove \`canary-deployment\`.`;
-      return createFinding('pair-container-missing', formatExistingCanaryName(discovery), message, advice);
+      return createFinding('pair-container-missing', { where: formatExistingCanaryName(discovery), message, advice });
     });
 
 /**
@@ -143,7 +142,7 @@ const checkRollbackChangesOnlyImages = (version: ReleasedVersion, stable: Deploy
   if (paths.length === 0) return [];
   const message = `The previous version differs from the current one in more than images (${formatNameList(paths)}), but only images are updated in an existing canary Deployment.`;
   const advice = "Remove `canary-deployment`, so that the canary gets the previous version's full pod template.";
-  return [createFinding('pair-rollback-template', 'canary-deployment', message, advice)];
+  return [createFinding('pair-rollback-template', { where: 'canary-deployment', message, advice })];
 };
 
 /** Reports differences between the canary's and stable's pod templates, other than labels and the released images. */
@@ -168,7 +167,7 @@ const checkCanaryTemplateMatchesStable = (
   if (paths.length === 0) return [];
   const where = formatExistingCanaryName(discovery);
   const text = `${where} differs from stable in more than images and labels: ${formatNameList(paths)}. The canary is analysed with its own configuration, which is not promoted to stable.`;
-  return [createFinding('pair-template-differs', where, text)];
+  return [createFinding('pair-template-differs', { where, message: text })];
 };
 
 /**
@@ -184,7 +183,7 @@ const checkCanaryNotAlreadyReleased = (
   if (!containersRunImages(canary.containers, version.images)) return [];
   const message = `${formatExistingCanaryName(discovery)} already runs the new version, with ${canary.replicas} pods behind the Service. Users reach it before it is analysed.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${canary.name} --replicas=0\`.`;
-  return [createFinding('pair-already-released', formatExistingCanaryName(discovery), message, advice)];
+  return [createFinding('pair-already-released', { where: formatExistingCanaryName(discovery), message, advice })];
 };
 
 const pickDifferingLabels = (labels: Labels, baseline: Labels): Labels =>
@@ -233,7 +232,7 @@ const checkCanaryHasDistinctLabels = (
   const patch = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
   const message = `The pods of ${formatExistingCanaryName(discovery)} have no label that distinguishes them from those of Deployment ${stable.name}.`;
   const advice = `Add a label: \`kubectl -n ${discovery.request.namespace} patch deployment ${canary.name} -p '${patch}'\`.`;
-  return [createFinding('pair-same-labels', formatExistingCanaryName(discovery), message, advice)];
+  return [createFinding('pair-same-labels', { where: formatExistingCanaryName(discovery), message, advice })];
 };
 
 const formatServiceNames = (services: readonly KubeObject[]): string =>
@@ -261,7 +260,7 @@ const checkServicesSelectingCanary = (
   for (const canaryOnlyService of canaryOnlyServices) {
     const where = `Service ${namespace}/${canaryOnlyService.metadata.name}`;
     const message = `${where} selects only the pods of ${formatExistingCanaryName(discovery)}. Its clients get the new version from the start, regardless of the weight.`;
-    findings.push(createFinding('pair-direct-service', where, message));
+    findings.push(createFinding('pair-direct-service', { where, message }));
   }
 
   if (unit === 'requests') {
@@ -273,7 +272,7 @@ const checkServicesSelectingCanary = (
       // If the route's own Service selects the pods of both versions, the route's weights would have no effect. `allow`
       // therefore cannot waive the finding for that Service.
       const options = sharedService === service ? {} : { allow: `Service/${name}` };
-      findings.push(createFinding('pair-service-shared', where, message, advice, options));
+      findings.push(createFinding('pair-service-shared', { where, message, advice, ...options }));
     }
     return findings;
   }
@@ -286,7 +285,7 @@ const checkServicesSelectingCanary = (
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} does not select the pods of ${formatExistingCanaryName(discovery)}, so they would get no traffic with \`route: replicas\`.`;
   const advice = `${sharedServicesText} Set \`service\` to a Service that does, or split traffic with a route.`;
-  findings.push(createFinding('pair-service-mismatch', where, message, advice));
+  findings.push(createFinding('pair-service-mismatch', { where, message, advice }));
   return findings;
 };
 
@@ -304,12 +303,11 @@ const checkExistingCanarySelectorOverlap = (
   if (foreignPod === undefined) return [];
   const message = `The labels of ${formatExistingCanaryName(discovery)} would also select pod ${foreignPod.metadata.name}, which is not part of the canary.`;
   return [
-    createFinding(
-      'canary-selector-overlap',
-      formatExistingCanaryName(discovery),
+    createFinding('canary-selector-overlap', {
+      where: formatExistingCanaryName(discovery),
       message,
-      'Delete the pod, or change its labels.',
-    ),
+      advice: 'Delete the pod, or change its labels.',
+    }),
   ];
 };
 
@@ -365,7 +363,13 @@ export const adoptExistingCanaryDeployment = (
     const message = `\`canary-deployment\` is set to ${formatExistingCanaryName(discovery)}, which is the stable Deployment.`;
     return {
       adopted: null,
-      findings: [createFinding('pair-is-stable', 'canary-deployment', message, 'Set it to the canary Deployment.')],
+      findings: [
+        createFinding('pair-is-stable', {
+          where: 'canary-deployment',
+          message,
+          advice: 'Set it to the canary Deployment.',
+        }),
+      ],
     };
   }
   const canary = discovery.deployments.find((deployment) => deployment.name === name);

@@ -94,7 +94,7 @@ export const checkPreviewPodConflicts = (
     const deleteCommand = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
     const message = `${where} already exists, and \`preview\` needs that name.`;
     const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`;
-    findings.push(createFinding('preview-name-taken', where, message, advice));
+    findings.push(createFinding('preview-name-taken', { where, message, advice }));
   };
   for (const { name, object } of discovery.deployments) {
     if (name === preview.deployment) reportNameTaken(DEPLOYMENT.kind, object);
@@ -114,7 +114,7 @@ export const checkPreviewPodConflicts = (
   if (selectingObject !== undefined) {
     const message = `${selectingObject} would select the \`preview\` pod, which must only receive preview requests.`;
     const advice = 'Change its selector to match a label value of its own pods, or remove `preview`.';
-    findings.push(createFinding('preview-pod-selected', selectingObject, message, advice));
+    findings.push(createFinding('preview-pod-selected', { where: selectingObject, message, advice }));
   }
   return findings;
 };

@@ -97,30 +97,28 @@ const checkWorkersStayingOnOldImage = (
   const adviceIntro = "After promotion, copy stable's image:";
   if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS)
     return staleWorkers.map(({ name, command }) =>
-      createFinding(
-        'image-worker-left-behind',
-        'image',
-        `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`,
-        `${adviceIntro}\n${command}`,
-      ),
+      createFinding('image-worker-left-behind', {
+        where: 'image',
+        message: `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`,
+        advice: `${adviceIntro}\n${command}`,
+      }),
     );
   const commands = staleWorkers.slice(0, MAX_LISTED_COMMANDS).map(({ command }) => command);
   if (staleWorkers.length > MAX_LISTED_COMMANDS)
     commands.push(`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`);
   const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${formatNameList(staleWorkers.map(({ name }) => name))}.`;
   const advice = [adviceIntro, ...commands].join('\n');
-  return [createFinding('image-worker-left-behind', 'image', message, advice)];
+  return [createFinding('image-worker-left-behind', { where: 'image', message, advice })];
 };
 
 const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Finding[] =>
   images
     .filter(({ image }) => hasMovingTag(image))
     .map(({ image }) =>
-      createFinding(
-        'image-mutable-tag',
-        'image',
-        `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed. Give each build a unique tag, such as the commit SHA, or use its digest.`,
-      ),
+      createFinding('image-mutable-tag', {
+        where: 'image',
+        message: `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed. Give each build a unique tag, such as the commit SHA, or use its digest.`,
+      }),
     );
 
 /**
@@ -134,7 +132,13 @@ const checkStableMutableTag = (stable: Deployment, images: readonly ContainerIma
     if (!hasMovingTag(stableImage) || hasMovingTag(image)) continue;
     if (getImageRepository(stableImage) !== getImageRepository(image)) continue;
     const message = `Stable runs ${stableImage}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
-    findings.push(createFinding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.'));
+    findings.push(
+      createFinding('image-stable-mutable-tag', {
+        where: 'image',
+        message,
+        advice: 'Pin stable to the digest it runs.',
+      }),
+    );
   }
   return findings;
 };
@@ -150,7 +154,7 @@ const checkImagesWithoutRegistry = (stable: Deployment, images: readonly Contain
     if (runningRepository === getImageRepository(image) || !runningRepository.endsWith(`/${name}`)) continue;
     const message = `${image} has no registry, so it is pulled from Docker Hub as ${getImageRepository(image)}. Container "${container}" currently runs ${stableImage}.`;
     const advice = `If this is the local build name, use ${runningRepository} instead of ${name}.`;
-    findings.push(createFinding('image-without-registry', 'image', message, advice));
+    findings.push(createFinding('image-without-registry', { where: 'image', message, advice }));
   }
   return findings;
 };

@@ -33,7 +33,7 @@ const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange)
     );
     const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${containerList}.`;
     const advice = closestName === null ? null : `Did you mean "${closestName}=${change.image}"?`;
-    return problem(createFinding('image-container-missing', 'image', message, advice));
+    return problem(createFinding('image-container-missing', { where: 'image', message, advice }));
   }
   // If the pod also has an agent or a proxy, the app is the container that already runs this image repository.
   const sameRepository = appContainers.filter(
@@ -48,7 +48,7 @@ const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange)
     sameRepository.length > 1
       ? `To update all containers that use this repository, set:\nimage: |\n${sameRepository.map((container) => `  ${formatAssignment(container)}`).join('\n')}`
       : appContainers.map(formatAssignment).join(' or ');
-  return problem(createFinding('image-container-ambiguous', 'image', message, advice));
+  return problem(createFinding('image-container-ambiguous', { where: 'image', message, advice }));
 };
 
 const getImageBaseName = (image: string): string => getImageRepository(image).split('/').at(-1) ?? '';
@@ -73,12 +73,12 @@ const filterImagesByRepository = (
 };
 
 const buildUnknownRepositoryFinding = (deployment: ContainerOwner, image: string): Finding =>
-  createFinding(
-    'image-repository-unknown',
-    'image',
-    `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((container) => `${container.name} (${container.image})`).join(', ')}.`,
-    'If the image is in several registries, use the one that the cluster pulls from. Otherwise, specify the container as `container=image`.',
-  );
+  createFinding('image-repository-unknown', {
+    where: 'image',
+    message: `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((container) => `${container.name} (${container.image})`).join(', ')}.`,
+    advice:
+      'If the image is in several registries, use the one that the cluster pulls from. Otherwise, specify the container as `container=image`.',
+  });
 
 /**
  * Decides which container gets which image. An image without a container name goes to the only container, or to the
@@ -99,7 +99,9 @@ export const assignImagesToContainers = (deployment: ContainerOwner, changes: re
   for (const { container } of images) {
     if (assignedContainers.has(container)) {
       const message = `Two images are specified for container "${container}".`;
-      findings.push(createFinding('image-container-repeated', 'image', message, 'Remove one of them.'));
+      findings.push(
+        createFinding('image-container-repeated', { where: 'image', message, advice: 'Remove one of them.' }),
+      );
     }
     assignedContainers.add(container);
   }
@@ -151,7 +153,7 @@ export const checkContainersMissingReleasedImage = (
     const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
     const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
     const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
-    findings.push(createFinding('image-container-left-behind', 'image', message, advice));
+    findings.push(createFinding('image-container-left-behind', { where: 'image', message, advice }));
   }
   return findings;
 };

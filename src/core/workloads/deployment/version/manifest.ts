@@ -39,12 +39,11 @@ const checkManifestNamespace = (
   const message = `The manifest puts Deployment ${deployment} in namespace ${manifest.namespace}, but the release targets ${namespace}.`;
   const advice = `Set \`namespace: ${manifest.namespace}\`, or change the manifest.`;
   return [
-    createFinding(
-      'manifest-namespace-mismatch',
-      formatManifestPosition(manifest, manifest.places.namespace),
+    createFinding('manifest-namespace-mismatch', {
+      where: formatManifestPosition(manifest, manifest.places.namespace),
       message,
       advice,
-    ),
+    }),
   ];
 };
 
@@ -68,12 +67,11 @@ const checkManifestSelectorUnchanged = (manifest: Manifest, stable: Deployment):
   const message = `The selector of Deployment ${stable.name} is ${liveSelector} in the cluster and ${manifestSelector} in the manifest, but selectors are immutable.`;
   const advice = 'Use the existing selector, or release under a different name.';
   return [
-    createFinding(
-      'manifest-selector-changed',
-      formatManifestPosition(manifest, manifest.places.selector),
+    createFinding('manifest-selector-changed', {
+      where: formatManifestPosition(manifest, manifest.places.selector),
       message,
       advice,
-    ),
+    }),
   ];
 };
 
@@ -88,12 +86,11 @@ const checkMisplacedPodFields = ({ file, places, deployment }: Manifest): readon
     keys
       .filter((key) => asRecord(deployment['spec'])[key] != null)
       .map((key) =>
-        createFinding(
-          'manifest-misplaced-field',
-          `${file}:${places.deployment.line}`,
-          `\`spec.${key}\` is not a field of a ${String(deployment['kind'])}, so it does not reach the pods.`,
-          `Move it under \`${parentPath}\`.`,
-        ),
+        createFinding('manifest-misplaced-field', {
+          where: `${file}:${places.deployment.line}`,
+          message: `\`spec.${key}\` is not a field of a ${String(deployment['kind'])}, so it does not reach the pods.`,
+          advice: `Move it under \`${parentPath}\`.`,
+        }),
       ),
   );
 
@@ -120,7 +117,11 @@ const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment): 
     ? 'Remove the Recreate strategy from the file before you apply it, or the next release will be rejected.'
     : 'Apply them in your own deploy step, after promotion. The file also contains the new pod template.';
   return [
-    createFinding('manifest-unreleased-fields', `${manifest.file}:${manifest.places.deployment.line}`, message, advice),
+    createFinding('manifest-unreleased-fields', {
+      where: `${manifest.file}:${manifest.places.deployment.line}`,
+      message,
+      advice,
+    }),
   ];
 };
 
@@ -158,12 +159,11 @@ const checkManifestHasReplicas = (manifest: Manifest): readonly Finding[] => {
   if (asRecord(manifest.deployment['spec'])['replicas'] !== 0) return [];
   const where = formatManifestPosition(manifest, manifest.places.deployment);
   return [
-    createFinding(
-      'manifest-zero-replicas',
+    createFinding('manifest-zero-replicas', {
       where,
-      'With `replicas: 0`, no pods would run.',
-      'Set `replicas` to 1 or more.',
-    ),
+      message: 'With `replicas: 0`, no pods would run.',
+      advice: 'Set `replicas` to 1 or more.',
+    }),
   ];
 };
 

@@ -50,7 +50,10 @@ const checkServicePortsDeclared = (
   const message = `${where} targets port ${toSanitizedLine(formatNameList(removedPorts))}, which the new version does not declare.`;
   const advice = 'Set `targetPort` to a port name that both versions have. The port number can then differ.';
   return [
-    createFinding('service-port-lost', where, message, advice, {
+    createFinding('service-port-lost', {
+      where,
+      message,
+      advice,
       severity: isRouted && !canPodReceiveServiceTraffic(service, newPodSpec) ? 'error' : 'warning',
     }),
   ];
@@ -94,5 +97,5 @@ const checkManifestDropsFields = (
   const message = `The manifest omits settings that the running pods have: ${toSanitizedLine(formatNameList(paths))}.`;
   const advice =
     'If another tool or `kubectl set` added them and the new version needs them, add them to the manifest.';
-  return [createFinding('manifest-drops-fields', version.manifest.file, message, advice)];
+  return [createFinding('manifest-drops-fields', { where: version.manifest.file, message, advice })];
 };

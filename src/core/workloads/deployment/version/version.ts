@@ -48,7 +48,7 @@ const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment
   const advice = keepsNoHistory
     ? `${baseAdvice}, and set revisionHistoryLimit to 1 or more for future rollbacks.`
     : `${baseAdvice}.`;
-  return createFinding('rollback-no-revision', where, message, advice);
+  return createFinding('rollback-no-revision', { where, message, advice });
 };
 
 /**
@@ -71,14 +71,14 @@ const describePodTemplateSource = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
 
 const buildLabelsChangedFinding = (discovery: Discovery, message: string): Finding =>
-  createFinding(
-    'template-labels-changed',
-    formatStableDeploymentName(discovery),
+  createFinding('template-labels-changed', {
+    where: formatStableDeploymentName(discovery),
     message,
-    discovery.request.version.kind === 'manifest'
-      ? 'Keep this pod template label at its current value in the cluster.'
-      : 'Release the previous image with `command: run`, which keeps the current labels.',
-  );
+    advice:
+      discovery.request.version.kind === 'manifest'
+        ? 'Keep this pod template label at its current value in the cluster.'
+        : 'Release the previous image with `command: run`, which keeps the current labels.',
+  });
 
 /**
  * Checks that stable's selector and Services still match the new template's labels. Otherwise promotion would drop the
@@ -119,7 +119,7 @@ const checkRollbackChangesConfig = (
   if (paths.length === 0) return [];
   const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
   const message = `Revision ${revision} of ${formatStableDeploymentName(discovery)} differs from the current version in more than images: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
-  return [createFinding('rollback-changes-config', formatStableDeploymentName(discovery), message)];
+  return [createFinding('rollback-changes-config', { where: formatStableDeploymentName(discovery), message })];
 };
 
 const toContainerImages = (containers: Deployment['containers']): readonly ContainerImage[] =>

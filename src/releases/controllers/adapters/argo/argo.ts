@@ -110,23 +110,21 @@ const checkWorkloadRef: ExternalController['checkCanStart'] = (snapshot) => {
   if (kind === '') return [];
   if (kind !== 'Deployment')
     return [
-      createFinding(
-        'controller-target-kind',
-        formatObjectRef(snapshot.ref),
-        `Its \`workloadRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
-        'Release it without this action',
-      ),
+      createFinding('controller-target-kind', {
+        where: formatObjectRef(snapshot.ref),
+        message: `Its \`workloadRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
+        advice: 'Release it without this action',
+      }),
     ];
   const workload = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
   if (workload === null || parseDeployment(workload).replicas === 0) return [];
   const message = `Deployment ${workload.metadata.name} in its \`workloadRef\` still has pods, which would all get the new image at once`;
   return [
-    createFinding(
-      'argo-workload-ref-pods',
-      formatObjectRef(snapshot.ref),
+    createFinding('argo-workload-ref-pods', {
+      where: formatObjectRef(snapshot.ref),
       message,
-      'Scale the Deployment to 0, or set `workloadRef.scaleDown`',
-    ),
+      advice: 'Scale the Deployment to 0, or set `workloadRef.scaleDown`',
+    }),
   ];
 };
 
@@ -136,21 +134,19 @@ const createRolloutReadinessCheck =
     const invalidSpecMessage = findInvalidSpecMessage(snapshot.object);
     if (invalidSpecMessage !== null)
       return [
-        createFinding(
-          'argo-invalid-spec',
-          formatObjectRef(snapshot.ref),
-          `${variant.title} reports an invalid spec: ${invalidSpecMessage}`,
-          'Fix the Rollout, then re-run the job',
-        ),
+        createFinding('argo-invalid-spec', {
+          where: formatObjectRef(snapshot.ref),
+          message: `${variant.title} reports an invalid spec: ${invalidSpecMessage}`,
+          advice: 'Fix the Rollout, then re-run the job',
+        }),
       ];
     if (getCurrentPodHash(snapshot.object) !== '') return checkWorkloadRef(snapshot);
     return [
-      createFinding(
-        'controller-not-ready',
-        formatObjectRef(snapshot.ref),
-        `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
-        'Check that the controller is running, then re-run the job',
-      ),
+      createFinding('controller-not-ready', {
+        where: formatObjectRef(snapshot.ref),
+        message: `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
+        advice: 'Check that the controller is running, then re-run the job',
+      }),
     ];
   };
 

@@ -86,10 +86,13 @@ const checkAnalysisCanFinish: ExternalController['checkCanStart'] = (snapshot) =
   const message = `The release would never finish, because ${stallReason}`;
   const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
   if (getStringAtPointer(snapshot.object, '/spec/provider') !== '')
-    return [createFinding('flagger-never-finishes', formatObjectRef(snapshot.ref), message, advice)];
+    return [createFinding('flagger-never-finishes', { where: formatObjectRef(snapshot.ref), message, advice })];
   const conditionalMessage = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stallReason}`;
   return [
-    createFinding('flagger-never-finishes', formatObjectRef(snapshot.ref), conditionalMessage, advice, {
+    createFinding('flagger-never-finishes', {
+      where: formatObjectRef(snapshot.ref),
+      message: conditionalMessage,
+      advice,
       severity: 'warning',
     }),
   ];
@@ -99,39 +102,35 @@ const checkCanaryReadyForRelease: ExternalController['checkCanStart'] = (snapsho
   const kind = getStringAtPointer(snapshot.object, '/spec/targetRef/kind');
   if (kind !== 'Deployment')
     return [
-      createFinding(
-        'controller-target-kind',
-        formatObjectRef(snapshot.ref),
-        `Its \`targetRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
-        'Release it without this action',
-      ),
+      createFinding('controller-target-kind', {
+        where: formatObjectRef(snapshot.ref),
+        message: `Its \`targetRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
+        advice: 'Release it without this action',
+      }),
     ];
   if (/^(?:|Initializing|Terminat.*)$/.test(getCanaryPhase(snapshot)))
     return [
-      createFinding(
-        'controller-not-ready',
-        formatObjectRef(snapshot.ref),
-        `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${toSanitizedLine(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`,
-        'Re-run the job when the phase is Initialized',
-      ),
+      createFinding('controller-not-ready', {
+        where: formatObjectRef(snapshot.ref),
+        message: `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${toSanitizedLine(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`,
+        advice: 'Re-run the job when the phase is Initialized',
+      }),
     ];
   const failedPromotionMessage =
     'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
   if (hasPromotionFailed(snapshot))
     return [
-      createFinding(
-        'flagger-failed-promotion',
-        formatObjectRef(snapshot.ref),
-        failedPromotionMessage,
-        `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`,
-      ),
+      createFinding('flagger-failed-promotion', {
+        where: formatObjectRef(snapshot.ref),
+        message: failedPromotionMessage,
+        advice: `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`,
+      }),
     ];
-  const skipAnalysisFinding = createFinding(
-    'flagger-skip-analysis',
-    formatObjectRef(snapshot.ref),
-    'Flagger skips its analysis and promotes any version that becomes ready',
-    'Remove `spec.skipAnalysis` to get a canary analysis',
-  );
+  const skipAnalysisFinding = createFinding('flagger-skip-analysis', {
+    where: formatObjectRef(snapshot.ref),
+    message: 'Flagger skips its analysis and promotes any version that becomes ready',
+    advice: 'Remove `spec.skipAnalysis` to get a canary analysis',
+  });
   return isAnalysisSkipped(snapshot.object) ? [skipAnalysisFinding] : checkAnalysisCanFinish(snapshot);
 };
 

@@ -53,7 +53,7 @@ const createFakePrometheus = (metricNames: readonly string[]): MetricsProvider &
       recordCall('check', queries);
       const missing = queries.filter(({ metric, kind }) => kind !== 'measured' && !metricNames.includes(metric));
       const findings = missing.map(({ metric }) =>
-        createFinding('query-no-data', `metric "${metric}"`, 'The store has none.'),
+        createFinding('query-no-data', { where: `metric "${metric}"`, message: 'The store has none.' }),
       );
       return { findings, scrapeIntervalMs: 15_000, paceMs: 5_000 };
     },

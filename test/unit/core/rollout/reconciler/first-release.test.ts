@@ -56,7 +56,7 @@ const statusWatchingWorkload: Workload = {
   isUnchanged: (cache) => getCachedObject(cache, DEPLOYMENT_REF)?.['status'] === 'ready',
   resolve: () => ({
     target: null,
-    findings: [createFinding('stable-not-ready', '', '0 of 1 pods ready (it crashes)')],
+    findings: [createFinding('stable-not-ready', { where: '', message: '0 of 1 pods ready (it crashes)' })],
   }),
 };
 
