@@ -92,20 +92,24 @@ const guessRatioOrPercentFromDivision = (expression: Expression): number | null 
 
 /** PromQL functions whose result does not have the unit of their argument. */
 const UNITLESS_FUNCTIONS = new Set([
-  ...['count', 'count_values', 'group', 'count_over_time', 'present_over_time', 'absent', 'absent_over_time'],
-  ...[
-    'changes',
-    'resets',
-    'histogram_count',
-    'stdvar',
-    'stdvar_over_time',
-    'sgn',
-    'sqrt',
-    'exp',
-    'ln',
-    'log2',
-    'log10',
-  ],
+  'count',
+  'count_values',
+  'group',
+  'count_over_time',
+  'present_over_time',
+  'absent',
+  'absent_over_time',
+  'changes',
+  'resets',
+  'histogram_count',
+  'stdvar',
+  'stdvar_over_time',
+  'sgn',
+  'sqrt',
+  'exp',
+  'ln',
+  'log2',
+  'log10',
 ]);
 
 /** Returns the operand whose unit is preserved by a function, range, offset or filtering comparison. */

@@ -28,7 +28,13 @@ const IMAGE_TAG = /^\w[\w.-]{0,127}(?:@sha256:[0-9a-f]{64})?$/;
 const VERSION_INPUTS = ['image', 'helm', 'apply', 'manifest'];
 /** A terminal has its own cluster and credentials, and does not report to GitHub or send the workflow's notifications. */
 const WORKFLOW_ONLY_INPUTS: readonly string[] = [
-  ...['command', 'kubeconfig', 'context', 'github-token', 'comment', 'commit-status', 'deployment-record'],
+  'command',
+  'kubeconfig',
+  'context',
+  'github-token',
+  'comment',
+  'commit-status',
+  'deployment-record',
   ...NOTIFIER_INPUTS.map(({ name }) => name),
 ];
 

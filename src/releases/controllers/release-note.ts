@@ -44,7 +44,16 @@ const noteSchema = z.object({
   told: textSchema,
   tries: countSchema,
   memos: rolloutSchema.shape.memos,
-  ...{ run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges, asked, steps },
+  run,
+  fromImages,
+  metrics,
+  judgement,
+  timings,
+  conduct,
+  ahead,
+  configChanges,
+  asked,
+  steps,
 });
 
 /**

@@ -94,7 +94,11 @@ const inspectChart = async (
     const render: RenderChart = async (assignments) => {
       if (run.cancelled.aborted) return null;
       const result = await runHelm(helm, folder, [
-        ...['upgrade', helm.command.release, archive, '--dry-run=server', '--output=json'],
+        'upgrade',
+        helm.command.release,
+        archive,
+        '--dry-run=server',
+        '--output=json',
         `--values=${folder.writeSecret(toYamlSafeJson(installed.config))}`,
         ...assignments.map((assignment) => `--set-string=${assignment}`),
       ]);

@@ -57,7 +57,9 @@ export const printKubeconfig = async (cli: CliContext): Promise<number> => {
   process.stdout.write(
     stringify(
       {
-        ...{ apiVersion: 'v1', kind: 'Config', 'current-context': CI_SERVICE_ACCOUNT },
+        apiVersion: 'v1',
+        kind: 'Config',
+        'current-context': CI_SERVICE_ACCOUNT,
         clusters: [{ name: 'cluster', cluster }],
         users: [{ name: CI_SERVICE_ACCOUNT, user: { token } }],
         contexts: [{ name: CI_SERVICE_ACCOUNT, context: contextEntry }],

@@ -73,16 +73,18 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
     BUILT_IN_GROUPS.includes(group) || projects.includes(getApiGroupBaseDomain(group));
   const denyRequest = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
   return ok({
-    ...{
-      read: denyRequest,
-      list: denyRequest,
-      send: denyRequest,
-      proxy: denyRequest,
-      podProxy: denyRequest,
-      can: denyRequest,
-      readLogs: denyRequest,
-    },
-    ...{ podRequest: denyRequest, listKinds: denyRequest, chosenBy: '', context: null, warnings: [] },
+    read: denyRequest,
+    list: denyRequest,
+    send: denyRequest,
+    proxy: denyRequest,
+    podProxy: denyRequest,
+    can: denyRequest,
+    readLogs: denyRequest,
+    podRequest: denyRequest,
+    listKinds: denyRequest,
+    chosenBy: '',
+    context: null,
+    warnings: [],
     exportKubeconfig: () => {
       throw new Error('Only Helm needs a kubeconfig, and --offline rejects it');
     },
