@@ -113,7 +113,8 @@ const resendFinalReports = async (run: WorkflowStep, getUnsent: () => UnsentRepo
     const reports = getUnsent();
     if (reports === null) return;
     const token = readConfigForPostStep(run).settings.githubToken;
-    if (token !== null) await resendUnsentReports(reports, { ...run, token });
+    const { context, log, cancelled } = run;
+    if (token !== null) await resendUnsentReports(reports, { token, context, log, cancelled });
   } catch (error) {
     run.log.warning(`Could not send the final report: ${getErrorMessage(error)}`);
   }

@@ -60,7 +60,6 @@ export const createMultiClusterReporting = ({
   now,
 }: FleetReportingOptions): FleetReporting => {
   const savedSettings = pickSavedRunSettings(settings);
-  const logging = { info: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
   const deploymentSite = { ...savedSettings, repository: toSavedWorkflowRunInfo(context).repository };
   const isKnative = workload === knativeWorkload.name;
   const isEnterprise = isGitHubEnterpriseServer(context.apiUrl);
@@ -68,7 +67,7 @@ export const createMultiClusterReporting = ({
   return {
     savedSettings,
     records: createDeploymentRecordReporter({
-      ...logging,
+      log,
       client,
       getCluster: () => cluster,
       place: deploymentSite,
@@ -81,11 +80,8 @@ export const createMultiClusterReporting = ({
     writeStatusPage: async (spec, outcome) => {
       const { page, clusterName: name, clusters = [] } = settings;
       if (page === undefined || name === undefined) return outcome;
-      const expectedClusters = clusters.flat();
-      return writeStatusPage(
-        { ...logging, ...page, client, context, cluster, name, expectedClusters, spec, now: now() },
-        outcome,
-      );
+      const source = { cluster, name, spec, now: now() };
+      return writeStatusPage({ page, client, context, log, expectedClusters: clusters.flat() }, source, outcome);
     },
   };
 };

@@ -115,13 +115,8 @@ export const createReportingContext = (
     warn,
     clusterMark: outbox.clusterMark,
   });
-  const fleet = createMultiClusterReporting({
-    ...run,
-    client: github,
-    settings,
-    workload: spec !== null && isReleaseSpec(spec) ? spec.workload : undefined,
-    now: systemClock.now,
-  });
+  const workload = spec !== null && isReleaseSpec(spec) ? spec.workload : undefined;
+  const fleet = createMultiClusterReporting({ context, log, client: github, settings, workload, now: systemClock.now });
   const notifier = createRunNotifier(run, settings, fleet.savedSettings);
   let connectedCluster: Cluster | null = null;
   const history = createHistoryReporter({

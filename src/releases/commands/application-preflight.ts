@@ -86,9 +86,9 @@ export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'fin
   if (spec.group === undefined) return input;
   const settings = input.findMemberSettings?.(deployment);
   if (settings == null) throw new Error(`the configuration of ${deployment} changed during the run`);
-  const { adapters, ...fields } = settings;
+  const { adapters, sourcePermissions, sourceNotices } = settings;
   const memberSpec = { ...settings.spec, group: spec.group, namespace: spec.namespace, application: spec.application };
-  return { ...input, ...adapters, ...fields, spec: memberSpec };
+  return { ...input, ...adapters, sourcePermissions, sourceNotices, spec: memberSpec };
 };
 
 const applyAllowInput = (findings: readonly Finding[], { surroundings: { allow } }: Spec): readonly Finding[] =>

@@ -28,7 +28,7 @@ import { findCommandRejection, formatCommandRejection } from '../../core/rollout
 import { findUntilGateProblem } from '../../core/rollout/machine/gates.ts';
 import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
 import { reopenSavedRollout } from '../../core/rollout/machine/reopen.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import type { JobDependencies, MemberSettings } from '../../core/rollout/reconciler/context.ts';
 import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
 import { findMissingJobManifest } from '../../core/rollout/reconciler/jobs.ts';
 import { readLastRelease } from '../../core/rollout/reconciler/last-release.ts';
@@ -39,7 +39,7 @@ import { type TakeoverOptions, type TakeoverRefusal, takeOverRollout } from '../
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 
 /** The spec and the dependencies that a command on open rollouts needs. */
-export interface ControlInput extends JobDependencies, CommandSender {
+export interface ControlInput extends JobDependencies {
   readonly spec: ControlSpec;
   readonly openStateStore: (target: OpenRollout) => StateStore;
   readonly listOpen: ListOpenRollouts;
@@ -62,6 +62,7 @@ export const rejectCommandForApiError = (input: ControlInput, error: CallProblem
 interface CommandContext {
   readonly input: ControlInput;
   readonly name: CommandName;
+  readonly sender: CommandSender;
   readonly run: RunAttempt;
   readonly target: OpenRollout;
   readonly store: StateStore;
@@ -75,17 +76,18 @@ interface CommandContext {
  * Flagger or Argo Rollouts owns the workload.
  */
 export const sendRolloutCommand = async (
-  controlInput: ControlInput,
+  input: ControlInput,
   name: CommandName,
+  sender: CommandSender,
   run: RunAttempt,
   sendToExternalController: () => Promise<JobResult | null>,
 ): Promise<JobResult> => {
-  const input = { ...controlInput, commandId: appendWorkflowStepToCommandId(controlInput.commandId, run) };
+  const commandId = appendWorkflowStepToCommandId(sender.commandId, run);
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const deployment = input.spec.deployment ?? '';
   const { owner, store, state } = await loadReleaseState(input.openStateStore({ namespace, deployment }));
   const target = { namespace, deployment: owner ?? deployment };
-  const commandContext: CommandContext = { input, name, run, target, store };
+  const commandContext: CommandContext = { input, name, sender: { ...sender, commandId }, run, target, store };
   if (state.kind === 'failed') {
     if (state.problem.kind === 'forbidden') {
       const externalResult = await sendToExternalController();
@@ -175,20 +177,20 @@ const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
  * checks the rollout's phase itself, because its state is newer than the saved one.
  */
 const findReasonCommandCannotBeForwarded = (commandContext: CommandContext, rollout: Rollout): string | null => {
-  const { mayNotSteer, spec } = commandContext.input;
-  const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? mayNotSteer(rollout);
+  const { input, sender } = commandContext;
+  const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? sender.mayNotSteer(rollout);
   if (rejectionReason !== null) return rejectionReason;
-  if (spec.until === null) return null;
+  if (input.spec.until === null) return null;
   return 'another run controls the rollout, and `until` applies only to the job that controls it';
 };
 
 /** Returns the reason why this job cannot take over the rollout and carry out its command, or null if it can. */
 const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Rollout): string | null => {
-  const { input, name } = commandContext;
+  const { input, name, sender } = commandContext;
   const isRepeat = isCommandAlreadySent(commandContext, rollout);
   const rejectionReason =
     explainRolloutOfAnotherRun(commandContext, rollout) ??
-    input.mayNotSteer(rollout) ??
+    sender.mayNotSteer(rollout) ??
     (isRepeat ? null : findUntilGateProblem(input.spec.until, rollout));
   if (rejectionReason !== null) return rejectionReason;
   if (getFailedCanaryExpiry(rollout) !== null && name !== 'abort')
@@ -200,35 +202,39 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
   // A rollback that halted is retried by sending `abort` again.
   if (isRepeat || isAbortOfHaltedRollback(rollout, name)) return null;
   const reopenedRollout = reopenSavedRollout(rollout, null, input.clock.now());
-  const commandRejection = findCommandRejection(reopenedRollout, buildRolloutCommand(input, name));
+  const commandRejection = findCommandRejection(reopenedRollout, buildRolloutCommand(commandContext));
   if (commandRejection !== null) return commandRejection;
-  return name === 'resume' ? findMemberProblem(input, rollout, findMissingJobManifest) : null;
+  if (name !== 'resume') return null;
+  return findMemberProblem(input, rollout, ({ adapters }, member) => findMissingJobManifest(adapters, member));
 };
+
+type OwnSettings = Pick<MemberSettings, 'spec' | 'adapters'>;
 
 /** Checks each member of a rollout with its own settings, and returns the first problem. */
 const findMemberProblem = (
   input: ControlInput,
   rollout: Rollout,
-  findProblem: (input: ControlInput, member: Rollout) => string | null,
+  findProblem: (settings: OwnSettings, member: Rollout) => string | null,
 ): string | null => {
-  if (rollout.members === undefined) return findProblem(input, rollout);
+  const jobSettings = { spec: input.spec, adapters: input };
+  if (rollout.members === undefined) return findProblem(jobSettings, rollout);
   for (const member of rollout.members) {
-    const settings = input.findMemberSettings?.(member.plan.target.deployment);
-    const spec = { ...input.spec, sources: (settings ?? input).spec.sources };
-    const problem = findProblem({ ...input, ...settings?.adapters, spec }, member);
+    const problem = findProblem(input.findMemberSettings?.(member.plan.target.deployment) ?? jobSettings, member);
     if (problem !== null) return problem;
   }
   return null;
 };
 
 /** Names the inputs that this job lacks to continue the rollout's metrics or load. Returns null if it has them all. */
-const describeInputsMissingForTakeover = (input: ControlInput, { plan, committedAt }: Rollout): string | null => {
+const describeInputsMissingForTakeover = (
+  { spec, adapters }: OwnSettings,
+  { plan, committedAt }: Rollout,
+): string | null => {
   const metricInputs =
-    describeMissingProviderInputs(plan, input.spec.sources.store) ??
-    findMissingMetricInputs(input.source, plan.metrics);
+    describeMissingProviderInputs(plan, spec.sources.store) ?? findMissingMetricInputs(adapters.source, plan.metrics);
   if (metricInputs !== null) return `its metrics need ${metricInputs}`;
   if (plan.load === undefined || committedAt !== null) return null;
-  const loadInput = input.load?.describeMissingInputs(plan.load);
+  const loadInput = adapters.load?.describeMissingInputs(plan.load);
   return loadInput == null ? null : `it needs ${loadInput}`;
 };
 
@@ -244,7 +250,7 @@ const isCommandAlreadySent = ({ name, run }: CommandContext, rollout: Rollout): 
   rollout.phase !== 'halted' &&
   rollout.reason?.code !== 'cancelled';
 
-const buildRolloutCommand = ({ by, commandId, rolloutId }: ControlInput, name: CommandName): RolloutCommand => ({
+const buildRolloutCommand = ({ name, sender: { by, commandId, rolloutId } }: CommandContext): RolloutCommand => ({
   name,
   rolloutId,
   by,
@@ -273,8 +279,8 @@ const APPLIED_COMMAND_TEXTS: Readonly<Record<CommandName, string>> = {
 };
 
 const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {
-  const { input, store, name } = commandContext;
-  const { raw: _raw, ...command } = buildRolloutCommand(input, name);
+  const { input, store } = commandContext;
+  const { raw: _raw, ...command } = buildRolloutCommand(commandContext);
   const handOverResult = await store.submitCommand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
   if (handOverResult.kind === 'missing')
     return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
@@ -299,7 +305,7 @@ const passCommandToLockHolder = async (commandContext: CommandContext): Promise<
  * not happened by `until`.
  */
 const waitForLockHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<JobResult | null> => {
-  const { input, store, target } = commandContext;
+  const { input, sender, store, target } = commandContext;
   while (input.clock.now() < until && !input.cancelled.aborted) {
     const state = await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
     // A rollback is fast, so the rollout may already have ended and deleted its state.
@@ -310,7 +316,7 @@ const waitForLockHolderResponse = async (commandContext: CommandContext, until: 
         `The rollout of ${target.namespace}/${target.deployment} has already ended`,
       );
     const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
-    const commandRecord = rollout?.asked.find(({ id }) => id === input.commandId);
+    const commandRecord = rollout?.asked.find(({ id }) => id === sender.commandId);
     if (commandRecord !== undefined) {
       if (commandRecord.refused !== null)
         return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.refused));
@@ -365,6 +371,6 @@ const chooseCommandTakeoverAction = (
   const rejectionReason = findTakeoverRejectionReason(commandContext, saved);
   if (rejectionReason !== null) return { declined: formatCommandRejection(rejectionReason) };
   if (isCommandAlreadySent(commandContext, saved)) return { why: null, checks: saved.phase === 'left' };
-  const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(input, name);
+  const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(commandContext);
   return { why: null, command, checks: name === 'pause', until: input.spec.until };
 };

@@ -89,19 +89,21 @@ type ReleaseCommandInput = ReleaseInput & FollowContext;
 export const runReleaseCommand = async (
   host: Host,
   adapters: Adapters,
-  request: Pick<ReleaseInput, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
+  { spec, sourcePermissions, sourceNotices }: Pick<ReleaseInput, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
 ): Promise<JobResult> => {
-  const { deployment } = request.spec;
+  const { deployment } = spec;
   const namespace =
-    request.spec.namespace ?? (await adapters.files.findNamespace(deployment)) ?? adapters.cluster.defaultNamespace;
+    spec.namespace ?? (await adapters.files.findNamespace(deployment)) ?? adapters.cluster.defaultNamespace;
   const configured: ReleaseCommandInput = {
     ...buildCommandDependencies(host, adapters),
-    ...request,
+    spec,
+    sourcePermissions,
+    sourceNotices,
     rolloutId: host.identity.rolloutId,
     store: adapters.openStateStore({ namespace, deployment }),
   };
   const result = await runReleaseInNamespace(host, configured, namespace);
-  return withScopeIfNothingFound(result, buildSearchScope(adapters.cluster, { ...request.spec, namespace }));
+  return withScopeIfNothingFound(result, buildSearchScope(adapters.cluster, { ...spec, namespace }));
 };
 
 const runReleaseInNamespace = async (
@@ -119,9 +121,11 @@ const runReleaseInNamespace = async (
   // Determine the exact version to release: the digests of moving tags, and the chart or manifests.
   const tags = await resolveMovingTags(requested);
   if (!tags.ok) return tags.problem;
-  const loadedSpec = await loadHelmChartOrManifests(tags.value.input, namespace);
-  if (!loadedSpec.ok) return withChartOrManifestRbacAdvice(requested, namespace, loadedSpec.problem);
-  const input = { ...requested, ...tags.value.input, spec: loadedSpec.value };
+  const sourceNotices = [...requested.sourceNotices, ...tags.value.notices];
+  const resolved = { ...requested, spec: tags.value.spec, sourceNotices };
+  const loadedSpec = await loadHelmChartOrManifests(resolved, namespace);
+  if (!loadedSpec.ok) return addRbacRoleToChartOrManifestRejection(requested, namespace, loadedSpec.problem);
+  const input = { ...resolved, spec: loadedSpec.value };
 
   // Resume or end any rollout that an earlier run left open.
   const recovery = await recoverRolloutsOfEarlierRuns(input);
@@ -135,7 +139,7 @@ const runReleaseInNamespace = async (
   }
 
   // Otherwise pin stable to the digest that it runs, and run the built-in canary rollout.
-  const pinRejection = await pinStableToRunningDigest(tags.value);
+  const pinRejection = await pinStableToRunningDigest(resolved, tags.value.pins);
   if (pinRejection !== null) return withPermissionAdvice(requested, namespace, unread, pinRejection);
   const result = withPinnedStableWarning(tags.value, await runCanaryRelease(input, recovery));
   return withPermissionAdvice(requested, namespace, unread, withoutMovingTagWarning(tags.value, result));
@@ -152,7 +156,7 @@ const runReleaseRequiringFlaggerOrArgo = async (
   configErrors: readonly ConfigFinding[],
 ): Promise<JobResult> => {
   const loadedSpec = await loadHelmChartOrManifests(requested, namespace);
-  if (!loadedSpec.ok) return withChartOrManifestRbacAdvice(requested, namespace, loadedSpec.problem);
+  if (!loadedSpec.ok) return addRbacRoleToChartOrManifestRejection(requested, namespace, loadedSpec.problem);
   const input = { ...requested, spec: loadedSpec.value };
 
   const { owner, unread } = await findManagingController(input, namespace);
@@ -165,16 +169,6 @@ const runReleaseRequiringFlaggerOrArgo = async (
   return withPermissionAdvice(requested, namespace, unread, rejection);
 };
 
-const withChartOrManifestRbacAdvice = (
-  input: ReleaseCommandInput,
-  namespace: string,
-  result: JobResult,
-): Promise<JobResult> =>
-  addRbacRoleToChartOrManifestRejection(
-    { ...input, namespace, now: input.clock.now(), signal: input.cancelled },
-    result,
-  );
-
 /**
  * Adds advice on the missing RBAC permissions that may explain a rejected release. These are the permissions to detect
  * Flagger or Argo Rollouts, or else those for the Helm chart or the manifests.
@@ -186,7 +180,7 @@ const withPermissionAdvice = async (
   result: JobResult,
 ): Promise<JobResult> => {
   const resultWithHints = await withControllerPermissionHints(input, result, unreadControllers, namespace);
-  return resultWithHints ?? withChartOrManifestRbacAdvice(input, namespace, result);
+  return resultWithHints ?? addRbacRoleToChartOrManifestRejection(input, namespace, result);
 };
 
 /** Runs the commands `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */
@@ -198,7 +192,7 @@ export const runControlCommand = async (
 ): Promise<JobResult> => {
   const { command, engine } = spec;
   const namespace = spec.namespace ?? (await adapters.files.findNamespace(spec.deployment ?? ''));
-  const input = { ...buildCommandDependencies(host, adapters), ...sender, spec: { ...spec, namespace } };
+  const input = { ...buildCommandDependencies(host, adapters), spec: { ...spec, namespace } };
   const controllerSpec = host.files.readForController();
   const followedInput = {
     ...input,
@@ -207,9 +201,9 @@ export const runControlCommand = async (
   const scope = buildSearchScope(adapters.cluster, input.spec);
   if (command !== 'status' && command !== 'sweep') {
     const sendToExternalController = async (): Promise<JobResult | null> =>
-      engine === 'none' ? null : sendCommandToController(followedInput, command);
+      engine === 'none' ? null : sendCommandToController(followedInput, command, sender);
     return withScopeIfNothingFound(
-      await sendRolloutCommand(input, command, input.run, sendToExternalController),
+      await sendRolloutCommand(input, command, sender, input.run, sendToExternalController),
       scope,
     );
   }

@@ -21,6 +21,7 @@ import {
 import { getPodSpec, listContainerStatuses } from '../../base/kube/objects/pods.ts';
 import type { ReleaseSubject } from '../../base/model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import type { Spec } from '../../base/model/spec.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { updateManagedFields } from '../../core/rollout/reconciler/give-back-fields.ts';
@@ -45,7 +46,7 @@ import { runPreflight } from '../../preflight/preflight.ts';
 import { type DigestPullContext, resolveDigestByPulling } from '../../preflight/pull-digest.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { buildLockHeldRejection } from './recovery.ts';
-import type { ReleaseInput } from './release-input.ts';
+import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 
 /** Stable's containers that use a tag without a digest, and the digest that they currently run. */
 interface StablePin {
@@ -53,9 +54,13 @@ interface StablePin {
   readonly digest: string;
 }
 
+type TagInput = Pick<ReleaseInput, 'spec' | 'cluster' | 'clock' | 'cancelled' | 'log' | 'rolloutId'>;
+
 export interface ResolvedTags {
-  /** The release input, with digests in place of the moving tags in its spec. */
-  readonly input: ReleaseInput;
+  /** The spec, with digests in place of the moving tags. */
+  readonly spec: Spec;
+  /** Notices about the tags that `command: plan` could not resolve. */
+  readonly notices: readonly Finding[];
   readonly pins: readonly StablePin[];
   /** The tags that still point to the build that stable runs. They are left unchanged in the spec. */
   readonly unmoved: readonly string[];
@@ -68,23 +73,23 @@ const USE_DIGEST_ADVICE =
 
 const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
 
-const buildStableDeploymentRef = ({ spec, cluster }: ReleaseInput): ObjectRef =>
+const buildStableDeploymentRef = ({ spec, cluster }: TagInput): ObjectRef =>
   createObjectRef(DEPLOYMENT, spec.namespace ?? cluster.defaultNamespace, spec.deployment);
 
-const buildReleaseSubject = (input: ReleaseInput): ReleaseSubject => ({
+const buildReleaseSubject = (input: TagInput): ReleaseSubject => ({
   namespace: buildStableDeploymentRef(input).namespace,
   deployment: input.spec.deployment,
   images: listRequestedImages(input.spec),
 });
 
-const logTagResolution = ({ log, clock }: ReleaseInput, text: string): void =>
+const logTagResolution = ({ log, clock }: TagInput, text: string): void =>
   log({ at: clock.now(), group: 'Resolve the image tag', level: 'info', text });
 
 /**
  * Builds the rejection of a release. A cancelled run is reported as cancelled, without its findings. They would be
  * misleading, because cancelling makes pending API calls fail.
  */
-const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]): JobResult => {
+const buildRejectedResult = (input: TagInput, findings: readonly Finding[]): JobResult => {
   const subject = buildReleaseSubject(input);
   if (!input.cancelled.aborted) return toJobResult(buildRejectionFromFindings(findings, subject));
   const text = 'The workflow run was cancelled before the canary was created';
@@ -104,36 +109,12 @@ const listRunningImageIds = (pods: readonly KubeObject[], { image }: MovingTag):
     })
     .map(({ imageID }) => imageID ?? '');
 
-const buildStableNotPinnedFinding = (input: ReleaseInput, { image }: MovingTag, why: string, advice: string): Finding =>
-  createFinding('image-stable-not-pinned', {
-    where: 'image',
-    message: `Stable uses ${image} without a digest, so its new pods would run the new build without analysis. It cannot be pinned: ${why}.`,
-    advice: `${advice} Or deploy the new build once without a canary: \`kubectl -n ${buildStableDeploymentRef(input).namespace} set image deployment/${input.spec.deployment} CONTAINER=NAME@sha256:…\`.`,
-  });
-
-/**
- * Returns a finding if stable cannot safely be pinned to its image digest. Pinning causes a rolling update, so the
- * update strategy must not stop all pods at once. With `until: promotion`, stable must not be changed at all.
- */
-const checkStableCanBePinned = (input: ReleaseInput, { stable }: DigestPullContext, tag: MovingTag): Finding | null => {
-  if (input.spec.conduct.until?.kind === 'promotion')
-    return buildStableNotPinnedFinding(
-      input,
-      tag,
-      'with `until: promotion` the action never writes stable',
-      'Commit the digest that stable runs.',
-    );
-  if (resolveMaxUnavailableAndSurge(stable).unavailable < stable.replicas) return null;
-  const why = 'its update strategy would stop all pods at once';
-  return buildStableNotPinnedFinding(input, tag, why, 'Set maxUnavailable: 0 and maxSurge: 1.');
-};
-
 /**
  * Plans pinning stable's image to the digest that it runs now. Returns null if stable is already pinned, or runs the
  * build that the tag points to.
  */
 const planStableDigestPin = async (
-  input: ReleaseInput,
+  spec: Spec,
   pullContext: DigestPullContext,
   tag: MovingTag,
   runningImageIds: readonly string[],
@@ -143,18 +124,29 @@ const planStableDigestPin = async (
   const oldDigest = runningImageIds.map(findRegistryDigest).find((runningDigest) => runningDigest !== digest);
   const [firstContainer] = containers;
   if (oldDigest === undefined || firstContainer === undefined) return ok(null);
-  const manualAdvice = 'Set the digest of the running build in the Deployment.';
+  const { stable, namespace } = pullContext;
+  const refuse = (why: string, advice: string) =>
+    problem(
+      createFinding('image-stable-not-pinned', {
+        where: 'image',
+        message: `Stable uses ${tag.image} without a digest, so its new pods would run the new build without analysis. It cannot be pinned: ${why}.`,
+        advice: `${advice} Or deploy the new build once without a canary: \`kubectl -n ${namespace} set image deployment/${spec.deployment} CONTAINER=NAME@sha256:…\`.`,
+      }),
+    );
   if (oldDigest === null)
-    return problem(buildStableNotPinnedFinding(input, tag, 'its nodes do not report a registry digest', manualAdvice));
-  const pinFinding = checkStableCanBePinned(input, pullContext, tag);
-  if (pinFinding !== null) return problem(pinFinding);
+    return refuse(
+      'its nodes do not report a registry digest',
+      'Set the digest of the running build in the Deployment.',
+    );
+  if (spec.conduct.until?.kind === 'promotion')
+    return refuse('with `until: promotion` the action never writes stable', 'Commit the digest that stable runs.');
+  // Pinning causes a rolling update, so the update strategy must not stop all pods at once.
+  if (resolveMaxUnavailableAndSurge(stable).unavailable >= stable.replicas)
+    return refuse('its update strategy would stop all pods at once', 'Set maxUnavailable: 0 and maxSurge: 1.');
   // Checks that the old digest can still be pulled, because registries delete untagged images. A failed pull would
   // stall stable's rolling update.
   const pullResult = await resolveDigestByPulling(pullContext, firstContainer, `${firstContainer.image}@${oldDigest}`);
-  if (!pullResult.ok)
-    return problem(
-      buildStableNotPinnedFinding(input, tag, pullResult.problem, 'Keep untagged images in the registry.'),
-    );
+  if (!pullResult.ok) return refuse(pullResult.problem, 'Keep untagged images in the registry.');
   return ok({ containers, digest: oldDigest });
 };
 
@@ -165,15 +157,16 @@ const buildUnresolvedTagFinding = ({ image, containers }: MovingTag): Finding =>
   });
 
 const resolveMovingTag = async (
+  input: TagInput,
   resolvedSoFar: ResolvedTags,
   pullContext: DigestPullContext,
   tag: MovingTag,
   pods: readonly KubeObject[],
 ): Promise<Result<ResolvedTags, Finding>> => {
-  const { input } = resolvedSoFar;
-  const withResolvedDigest = (digest: string): ReleaseInput => ({
-    ...input,
-    spec: { ...input.spec, ...withTagPinnedToDigest(pullContext.stable, input.spec, tag, digest) },
+  const { spec, notices } = resolvedSoFar;
+  const withDigest = (digest: string): Spec => ({
+    ...spec,
+    ...withTagPinnedToDigest(pullContext.stable, spec, tag, digest),
   });
   const runningImageIds = listRunningImageIds(pods, tag);
   const [firstContainer] = tag.containers;
@@ -181,13 +174,11 @@ const resolveMovingTag = async (
   // Without a ready stable pod, there is no running digest to compare with. The pre-flight checks report that, unless
   // Flagger scaled the Deployment to zero.
   if (firstContainer === undefined || (isUnpinned && runningImageIds.length === 0)) return ok(resolvedSoFar);
-  if (input.spec.command === 'plan')
+  if (spec.command === 'plan')
     return ok({
       ...resolvedSoFar,
-      input: {
-        ...withResolvedDigest(UNKNOWN_DIGEST),
-        sourceNotices: [...input.sourceNotices, buildUnresolvedTagFinding(tag)],
-      },
+      spec: withDigest(UNKNOWN_DIGEST),
+      notices: [...notices, buildUnresolvedTagFinding(tag)],
     });
   const digest = await resolveDigestByPulling(pullContext, firstContainer, tag.image);
   if (!digest.ok) {
@@ -195,20 +186,20 @@ const resolveMovingTag = async (
     return problem(createFinding('image-tag-unresolved', { where: 'image', message, advice: USE_DIGEST_ADVICE }));
   }
   logTagResolution(input, `${tag.image} points to ${digest.value}`);
-  const pin = await planStableDigestPin(input, pullContext, tag, runningImageIds, digest.value);
+  const pin = await planStableDigestPin(spec, pullContext, tag, runningImageIds, digest.value);
   if (!pin.ok) return pin;
   if (pin.value === null && isUnpinned) return ok({ ...resolvedSoFar, unmoved: [...resolvedSoFar.unmoved, tag.image] });
   const pins = pin.value === null ? resolvedSoFar.pins : [...resolvedSoFar.pins, pin.value];
-  return ok({ ...resolvedSoFar, input: withResolvedDigest(digest.value), pins });
+  return ok({ ...resolvedSoFar, spec: withDigest(digest.value), pins });
 };
 
 /**
  * Resolves moving tags to digests. This must run before an open rollout is compared with this release, because only the
  * digest shows whether they are the same.
  */
-export const resolveMovingTags = async (input: ReleaseInput): Promise<Result<ResolvedTags, JobResult>> => {
+export const resolveMovingTags = async (input: TagInput): Promise<Result<ResolvedTags, JobResult>> => {
   const { spec, cluster, clock, cancelled, rolloutId } = input;
-  let resolved: ResolvedTags = { input, pins: [], unmoved: [] };
+  let resolved: ResolvedTags = { spec, notices: [], pins: [], unmoved: [] };
   if (spec.command === 'rollback' || spec.workload !== undefined || !listRequestedImages(spec).some(hasMovingTag))
     return ok(resolved);
   const ref = buildStableDeploymentRef(input);
@@ -227,7 +218,7 @@ export const resolveMovingTags = async (input: ReleaseInput): Promise<Result<Res
     return problem(buildRejectedResult(input, [toApiErrorFinding(pods, `pods in ${namespace}`, cluster.server)]));
   const pullContext = { cluster, clock, cancelled, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
   for (const tag of tags) {
-    const tagResult = await resolveMovingTag(resolved, pullContext, tag, pods.value);
+    const tagResult = await resolveMovingTag(input, resolved, pullContext, tag, pods.value);
     if (!tagResult.ok) return problem(buildRejectedResult(input, [tagResult.problem]));
     resolved = tagResult.value;
   }
@@ -238,9 +229,9 @@ export const resolveMovingTags = async (input: ReleaseInput): Promise<Result<Res
  * Removes the warning that a tag such as `latest` may hold an unreleased build. The warning stays unless every such tag
  * was resolved and still points to the build that stable runs.
  */
-export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result: JobResult): JobResult => {
+export const withoutMovingTagWarning = ({ spec, unmoved }: ResolvedTags, result: JobResult): JobResult => {
   const { outcome } = result;
-  const movingImages = listRequestedImages(input.spec).filter(hasMovingTag);
+  const movingImages = listRequestedImages(spec).filter(hasMovingTag);
   if (outcome.kind !== 'unchanged' || unmoved.length === 0 || !movingImages.every((image) => unmoved.includes(image)))
     return result;
   const findings = outcome.findings.filter(({ rule }) => rule !== 'image-mutable-tag');
@@ -252,7 +243,7 @@ export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result
  * does not change the build, so a run that is killed afterwards does no harm.
  */
 const pinStableImagesAndWaitForUpdate = async (
-  input: ReleaseInput,
+  input: TagInput,
   pins: readonly StablePin[],
   stable: KubeObject,
 ): Promise<Finding | null> => {
@@ -292,13 +283,16 @@ const pinStableImagesAndWaitForUpdate = async (
  * Pins stable only after the pre-flight checks have passed, so that a rejected release restarts no pods. Returns null
  * if the release can continue.
  */
-export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): Promise<JobResult | null> => {
+export const pinStableToRunningDigest = async (
+  input: ReleaseInput,
+  pins: readonly StablePin[],
+): Promise<JobResult | null> => {
   if (pins.length === 0) return null;
-  const { store, cluster, clock, cancelled: signal } = input;
+  const { store, cluster, cancelled } = input;
   const ref = buildStableDeploymentRef(input);
-  const preflightResult = await runPreflight({ ...input, namespace: ref.namespace, now: clock.now(), signal });
+  const preflightResult = await runPreflight(toPreflightInput(input, ref.namespace));
   if (preflightResult.kind === 'rejected') return buildRejectedResult(input, preflightResult.findings);
-  if (signal.aborted) return buildRejectedResult(input, []);
+  if (cancelled.aborted) return buildRejectedResult(input, []);
 
   const stable = preflightResult.kind === 'ready' ? getCachedObject(preflightResult.seen, ref) : null;
   // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
@@ -329,10 +323,10 @@ export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): P
 };
 
 /** Adds a warning to a rollback that the pin stays, because stable then differs from the user's files. */
-export const withPinnedStableWarning = ({ input, pins }: ResolvedTags, result: JobResult): JobResult => {
+export const withPinnedStableWarning = ({ spec, pins }: ResolvedTags, result: JobResult): JobResult => {
   const { outcome } = result;
   if (pins.length === 0 || outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return result;
-  const warning = `Deployment ${input.spec.deployment} stays pinned to the digest that it ran, because its tag now points to another build`;
+  const warning = `Deployment ${spec.deployment} stays pinned to the digest that it ran, because its tag now points to another build`;
   const rollout = { ...outcome.rollout, warnings: [...outcome.rollout.warnings, warning] };
   return { ...result, outcome: { ...outcome, rollout } };
 };

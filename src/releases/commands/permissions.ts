@@ -13,6 +13,7 @@ import { mergeRbacRolesInAdvice } from '../../preflight/role-advice.ts';
 import type { Application } from '../whole-release/application.ts';
 import { listPermissionsForReleaseKinds } from '../whole-release/plan/permissions.ts';
 import { selectMemberInput } from './application-preflight.ts';
+import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 
 export type PermissionsInput = PreflightInput &
   Pick<JobDependencies, 'findMemberSettings'> & { readonly files: Application };
@@ -21,7 +22,17 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
   const members = await mapInBatches(listNamedDeployments(input.spec), (name) =>
     discoverReleasePermissions(selectMemberInput(input, name)),
   );
-  const planning = { ...input, application: input.files, stable: null, deployments: [], services: [] };
+  const { spec, namespace, rolloutId, signal, files } = input;
+  const planning = {
+    application: files,
+    spec,
+    namespace,
+    rolloutId,
+    signal,
+    stable: null,
+    deployments: [],
+    services: [],
+  };
   return {
     permissions: [
       ...members.flatMap(({ permissions }) => permissions),
@@ -37,7 +48,8 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
  * checks.
  */
 export const addRbacRoleToChartOrManifestRejection = async (
-  input: PermissionsInput,
+  input: ReleaseInput,
+  namespace: string,
   result: JobResult,
 ): Promise<JobResult> => {
   const { outcome } = result;
@@ -48,7 +60,8 @@ export const addRbacRoleToChartOrManifestRejection = async (
       severity === 'error' && (code === 'forbidden' || rule === 'rbac-autoscaler' || rule === 'helm-failed'),
   );
   if (!mayBeDenied) return result;
-  const permissions = await listAllReleasePermissions(input);
-  const findingsWithRole = await mergeRbacRolesInAdvice(input, findings, permissions);
+  const preflightInput = toPreflightInput(input, namespace);
+  const permissions = await listAllReleasePermissions(preflightInput);
+  const findingsWithRole = await mergeRbacRolesInAdvice(preflightInput, findings, permissions);
   return toJobResult(buildRejectionFromFindings(findingsWithRole, subject));
 };

@@ -34,8 +34,8 @@ export interface RecoveryInput extends JobDependencies {
   readonly spec: Spec;
   readonly store: StateStore;
   readonly run: RunInfo;
-  /** A unique id for this run's `resume` command, which distinguishes it from every other command. */
-  readonly commandId: string;
+  /** This run's rollout id. It is unique, so it also identifies this run's `resume` command. */
+  readonly rolloutId: string;
 }
 
 export type RecoveryResult =
@@ -209,11 +209,11 @@ export const ORPHANED_ROLLOUT_REASON: Reason = {
 };
 
 /** A run of the same release implicitly resumes a rollout that was left paused. */
-const buildResumeCommand = ({ run, commandId }: RecoveryInput): RolloutCommand => ({
+const buildResumeCommand = ({ run, rolloutId }: RecoveryInput): RolloutCommand => ({
   name: 'resume',
   rolloutId: null,
   by: run.actor,
-  id: commandId,
+  id: rolloutId,
   raw: 'resume',
 });
 

@@ -4,6 +4,7 @@ import type { RunInfo } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import type { PreflightInput } from '../../preflight/context.ts';
 import type { Application } from '../whole-release/application.ts';
 import type { TurnInput } from './turns.ts';
 
@@ -20,3 +21,11 @@ export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStat
   /** Provides the Helm chart or the manifests of a release with the `helm` or `apply` input. */
   readonly files: Application;
 }
+
+/** Returns the input for pre-flight checks that start now, and that stop if the run is cancelled. */
+export const toPreflightInput = (input: ReleaseInput, namespace: string): ReleaseInput & PreflightInput => ({
+  ...input,
+  namespace,
+  now: input.clock.now(),
+  signal: input.cancelled,
+});

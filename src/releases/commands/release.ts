@@ -39,7 +39,7 @@ import {
 import type { CanaryPlans, DirectReleasePlan } from './application-preflight.ts';
 import { runReleasePreflight, selectMemberInput } from './application-preflight.ts';
 import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
-import type { ReleaseInput } from './release-input.ts';
+import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
 import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
 
@@ -123,13 +123,14 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
 };
 
 const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<RecoveryResult> => {
-  const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
+  const { spec, rolloutId, run } = input;
+  const namespace = spec.namespace ?? input.cluster.defaultNamespace;
   const subject = buildReleaseSubject(input, namespace);
-  const recovery = await recoverOpenRollouts({ ...input, commandId: input.rolloutId }, subject);
+  const recovery = await recoverOpenRollouts(input, subject);
   if (recovery.kind === 'ended') return recovery;
 
   let { warning } = recovery;
-  for (const deployment of listNamedDeployments(input.spec)) {
+  for (const deployment of listNamedDeployments(spec)) {
     const previousRelease = await readStableLastRelease(input, namespace, deployment);
     const { releasedBy = {} } = previousRelease;
     const skipOutcome =
@@ -140,8 +141,8 @@ const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<Rec
     warning ??= buildOlderRunWarning(input, releasedBy) ?? buildOlderRunWarning(input, previousRelease);
   }
 
-  if (input.spec.command === 'run') {
-    const result = await recoverFirstRelease(input, buildWorkloadRequest({ ...input, namespace }), subject);
+  if (spec.command === 'run') {
+    const result = await recoverFirstRelease(input, buildWorkloadRequest({ spec, namespace, rolloutId, run }), subject);
     if (result !== null) return { kind: 'ended', result };
   }
   return { kind: 'free', warning };
@@ -149,7 +150,7 @@ const tryRecoverRolloutsOfEarlierRuns = async (input: ReleaseInput): Promise<Rec
 
 /** Runs the pre-flight checks of the Deployment, and of the workflows and Jobs in `checks`. */
 const runDeploymentPreflight = async (input: ReleaseInput, namespace: string): Promise<PreflightResult> => {
-  const pendingResult = runPreflight({ ...input, namespace, now: input.clock.now(), signal: input.cancelled });
+  const pendingResult = runPreflight(toPreflightInput(input, namespace));
   return validateAndPlanCheckJobs(input, await withWorkflowChecks(input, pendingResult));
 };
 
@@ -163,8 +164,15 @@ const buildPlanOutcome = async (
     return buildFirstReleasePlan(preflight, buildReleaseSubject(input, namespace), input.rolloutId);
   const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
   const members = await mapInBatches(preflight.members, (member) => {
-    const memberInput = selectMemberInput(input, member.plan.target.deployment);
-    return buildPlanDetails(member, { ...memberInput, now: input.clock.now(), signal: input.cancelled });
+    const { cluster, workload, watchdog, source } = selectMemberInput(input, member.plan.target.deployment);
+    return buildPlanDetails(member, {
+      cluster,
+      workload,
+      watchdog,
+      source,
+      now: input.clock.now(),
+      signal: input.cancelled,
+    });
   });
   return { kind: 'planned', reason, details: combinePlanDetails(members) };
 };

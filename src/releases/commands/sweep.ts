@@ -190,7 +190,7 @@ const findHaltedRolloutAction = async (
   if (workload === null || !canUndoPromotion(haltedRollout)) return null;
   const members = listMembers(haltedRollout);
   for (const member of members) {
-    const arms = await readVersionStatuses({ ...input, workload }, member);
+    const arms = await readVersionStatuses({ cluster: input.cluster, workload }, member);
     if (arms === null) continue;
     // A hotfix of one Deployment does not show whether the others should go back, so a person decides that.
     if (members.length === 1 && isStableRunningHotfix(member, arms.stable)) return { why: HOTFIX_REASON };

@@ -33,7 +33,7 @@ import {
 } from './track.ts';
 import { executeControllerCommand, saveControllerReleaseNote, sendFinalNotificationOfJob } from './write.ts';
 
-export type ControllerCommandInput = FollowContext & CommandSender & { readonly spec: ControlSpec };
+export type ControllerCommandInput = FollowContext & { readonly spec: ControlSpec };
 
 /**
  * Returns the release that the external controller is running, even if this action did not start it. Returns null if
@@ -78,11 +78,12 @@ const explainCommandRejection = (
   input: ControllerCommandInput,
   release: TrackedRelease,
   name: CommandName,
+  sender: CommandSender,
 ): string | null => {
   const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
   const rejectionReason =
     explainReleaseOfAnotherRun(input, release) ??
-    input.mayNotSteer(release.rollout) ??
+    sender.mayNotSteer(release.rollout) ??
     explainUnreachableUntilWeight(release.snapshot, input.spec.until);
   if (rejectionReason !== null) return rejectionReason;
   const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
@@ -120,7 +121,8 @@ const followReleaseAfterCommand = async (
     const adoptedRelease = { ...release, note: { ...note, leftAt: null } };
     await saveControllerReleaseNote(input, adoptedRelease);
     input.onReleaseStarted(release.snapshot.ref.namespace, note);
-    return followControllerRelease(input, adoptedRelease, { ...note.conduct, until: input.spec.until, endsAt });
+    const { onCancel } = note.conduct;
+    return followControllerRelease(input, adoptedRelease, { onCancel, until: input.spec.until, endsAt });
   }
   const limits = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
   if (shouldKeepFollowing) {
@@ -156,6 +158,7 @@ const followReleaseAfterCommand = async (
 export const sendCommandToController = async (
   input: ControllerCommandInput,
   name: CommandName,
+  sender: CommandSender,
 ): Promise<JobResult | null> => {
   const { spec, cluster } = input;
   const subject = {
@@ -192,7 +195,7 @@ export const sendCommandToController = async (
   if (release === null && name === 'resume') {
     // A `resume` job must report the release's outcome, even if Flagger or Argo Rollouts finished it after the earlier
     // job ended at `until`.
-    const finishedRelease = findFinishedReleaseOfThisRun(input, snapshot);
+    const finishedRelease = findFinishedReleaseOfThisRun(input, snapshot, sender);
     if (finishedRelease !== null)
       return followControllerRelease(input, finishedRelease, { until: null, onCancel: 'keep', endsAt: 0 });
   }
@@ -209,11 +212,11 @@ export const sendCommandToController = async (
         subject,
       ),
     );
-  const rejectionReason = explainCommandRejection(input, release, name);
+  const rejectionReason = explainCommandRejection(input, release, name, sender);
   if (rejectionReason !== null)
     return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(rejectionReason), subject));
 
-  const { by, commandId: id, rolloutId } = input;
+  const { by, commandId: id, rolloutId } = sender;
   const isRepeat = name === 'resume' && isRerunAwaitingApprovalAtUntilWeight(input, release, spec.until);
   const isNeeded = !isRepeat && buildControllerCommandRequests(release, getControllerStatus(release), name).ok;
   let updatedRelease = release;
@@ -229,11 +232,12 @@ export const sendCommandToController = async (
  * if there is none, or if this job may not control it.
  */
 const findFinishedReleaseOfThisRun = (
-  input: ControllerCommandInput,
+  input: FollowContext,
   snapshot: ControllerPoll,
+  sender: CommandSender,
 ): TrackedRelease | null => {
   const note = readControllerReleaseNote(snapshot.object);
   if (note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
   const release = restoreTrackedRelease(input, snapshot, note);
-  return input.mayNotSteer(release.rollout) === null ? release : null;
+  return sender.mayNotSteer(release.rollout) === null ? release : null;
 };

@@ -115,9 +115,10 @@ export const prepareMetricAnalysis = async (
     ...preset,
     variants: preset.variants.filter(({ requests }) => canQuerySeparateVersions(requests, target)),
   }));
-  const request = { ...input, spec, presets, workload: createWorkloadFromControllerPods(input.workload, snapshot) };
+  const { source, clock, log, cancelled: signal } = input;
+  const workload = createWorkloadFromControllerPods(input.workload, snapshot);
   const metricsResult = await validateMetrics(
-    { ...request, now: input.clock.now(), signal: input.cancelled },
+    { spec, source, presets, workload, clock, log, now: clock.now(), signal },
     target,
     snapshot.cache,
   );

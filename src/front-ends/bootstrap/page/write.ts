@@ -9,7 +9,7 @@ import { computeShortHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
 import { buildInvalidConfigRejection } from '../../../base/model/rejection.ts';
 import { getErrorMessage } from '../../../base/util/format.ts';
-import { ok, problem, type Result } from '../../../base/util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { PageSettings } from '../../../config/fleet/settings.ts';
 import { quoteUserValue } from '../../../config/text/words.ts';
 import { renderStatusPage } from '../../../report/page/render.ts';
@@ -19,6 +19,7 @@ import {
   type StatusPageSnapshot,
 } from '../../../report/page/snapshot.ts';
 import { readWorkspaceFile } from '../files/workspace-file.ts';
+import type { FrontEndLog } from '../invocation.ts';
 import { collectClusterSnapshot, type SnapshotSource } from './collect.ts';
 import { fetchRolloutHistory } from './history.ts';
 
@@ -69,13 +70,13 @@ const readClusterSnapshots = (
   return { snapshots, problems };
 };
 
-interface StatusPageOptions extends SnapshotSource, PageSettings {
+interface StatusPageOptions {
+  readonly page: PageSettings;
   readonly client: GitHubClient | null;
   readonly context: RunContext;
   /** The clusters that the status page shows as missing until a workflow step adds their snapshot. */
   readonly expectedClusters: readonly string[];
-  readonly info: (text: string) => void;
-  readonly warn: (text: string) => void;
+  readonly log: FrontEndLog;
 }
 
 /**
@@ -85,7 +86,8 @@ interface StatusPageOptions extends SnapshotSource, PageSettings {
 const HISTORY_CACHE_TTL_MS = 60_000;
 
 const getCachedOrFreshRolloutHistory = async (
-  { client, context, history, now }: StatusPageOptions,
+  { client, context, page: { history } }: StatusPageOptions,
+  now: Ms,
   existingSnapshots: readonly StatusPageSnapshot[],
 ): Promise<StatusPageHistory> => {
   const { repository, runUrl } = context;
@@ -115,23 +117,28 @@ const catchPageWriteErrors = <Value>(folder: string, operation: () => Value): Re
  * Saves this cluster's snapshot in the page folder, and renders the status page from all snapshots there. Returns the
  * step's outcome, which becomes a rejection if writing fails.
  */
-export const writeStatusPage = async (options: StatusPageOptions, outcome: RunOutcome): Promise<RunOutcome> => {
-  const folderResult = catchPageWriteErrors(options.folder, () => {
-    const path = createWorkspaceFolder(options.context.workspace ?? '.', options.folder);
+export const writeStatusPage = async (
+  options: StatusPageOptions,
+  source: SnapshotSource,
+  outcome: RunOutcome,
+): Promise<RunOutcome> => {
+  const { page, context, log } = options;
+  const folderResult = catchPageWriteErrors(page.folder, () => {
+    const path = createWorkspaceFolder(context.workspace ?? '.', page.folder);
     return { path, ...readClusterSnapshots(path) };
   });
   if (!folderResult.ok) return folderResult.problem;
   const { path, snapshots, problems } = folderResult.value;
-  const history = await getCachedOrFreshRolloutHistory(options, snapshots);
-  const snapshot = await collectClusterSnapshot(options, outcome, {
+  const history = await getCachedOrFreshRolloutHistory(options, source.now, snapshots);
+  const snapshot = await collectClusterSnapshot(source, outcome, {
     history,
     openElsewhere: snapshots.flatMap(({ open }) => open ?? []),
   });
   const warnings = [...problems, ...history.problems];
   if (snapshot.open !== null) warnings.push(...snapshot.problems);
-  for (const text of warnings) options.warn(text);
+  for (const text of warnings) log.warning(text);
 
-  const writeResult = catchPageWriteErrors(options.folder, () => {
+  const writeResult = catchPageWriteErrors(page.folder, () => {
     writeFileAtomically(path, getSnapshotFileName(snapshot), JSON.stringify(snapshot));
     writeFileAtomically(
       path,
@@ -140,6 +147,6 @@ export const writeStatusPage = async (options: StatusPageOptions, outcome: RunOu
     );
   });
   if (!writeResult.ok) return writeResult.problem;
-  options.info(`Status page written to ${options.folder}/index.html`);
+  log.headline(`Status page written to ${page.folder}/index.html`);
   return outcome;
 };

@@ -6,6 +6,7 @@ import type { RunInfo } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { Reporter } from '../../../base/ports/reporter.ts';
+import type { FrontEndLog } from '../invocation.ts';
 import { type RunningImage, readStableRunningImages, type WorkloadRef } from './running-images.ts';
 
 type DeploymentSite = Pick<RunInfo, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
@@ -22,8 +23,7 @@ export interface RecordOptions {
   readonly isKnative: boolean;
   /** True if the workflow runs on GitHub Enterprise Server. */
   readonly isEnterpriseServer: boolean;
-  readonly info: (text: string) => void;
-  readonly warn: (text: string) => void;
+  readonly log: FrontEndLog;
 }
 
 interface FinishedRelease extends WorkloadRef {
@@ -108,12 +108,12 @@ const CLUSTER_READ_TIMEOUT_MS = 4_000;
 
 const sendDeploymentRecords = async (
   release: FinishedRelease | null,
-  { client, getCluster, isEnterpriseServer, info, warn }: RecordOptions,
+  { client, getCluster, isEnterpriseServer, log }: RecordOptions,
 ): Promise<void> => {
   const connectedCluster = getCluster();
   if (release?.place.isRecorded !== true || connectedCluster === null) return;
   const warnOfFailure = (reason: string): void =>
-    warn(
+    log.warning(
       `Could not write the deployment record of ${release.namespace}/${release.deployment}: ${reason}. The rollout is not affected.`,
     );
   if (client === null || release.place.repository === null) return warnOfFailure('it needs `github-token`');
@@ -127,7 +127,7 @@ const sendDeploymentRecords = async (
       buildDeploymentRecord(release, runningImage),
     );
     if (!response.ok) return warnOfFailure(describeDeploymentRecordError(response.problem, isEnterpriseServer));
-    info(
+    log.headline(
       `Deployment record: ${release.place.environment} runs ${getImageRepository(runningImage.image)}@${runningImage.digest}`,
     );
   };
