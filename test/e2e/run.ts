@@ -6,6 +6,7 @@
 // Everything runs in its own network namespace, so no traffic leaves it, and two runs on one machine do not interfere.
 
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { deleteCostlyObjects } from './harness/abandon.ts';
@@ -125,6 +126,8 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
     'load generator and assertions': Math.round((user + system) / 1e6),
   };
   recorder.of('stack').note('CPU seconds', times);
+  const farmLog = readFileSync(join(stack.folders.run, 'logs/farm.log'), 'utf8');
+  for (const line of farmLog.match(/^.+ to reach the farm.+$/gm) ?? []) recorder.of('stack').note('delay', line);
   const keepLogs = recorder.failed() > 0;
   await stack.stop({ keepLogs });
   github.stop();

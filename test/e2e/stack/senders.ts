@@ -2,6 +2,7 @@ import http from 'node:http';
 import http2 from 'node:http2';
 import https from 'node:https';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
+import { SENT_AT_HEADER } from './settings.ts';
 
 export interface SenderResponse {
   readonly version: string;
@@ -71,7 +72,7 @@ export const createHttpSender = (target: SenderOptions): RequestSender => {
       });
       request.on('timeout', () => request.destroy(createTimeoutError()));
       request.on('error', reject);
-      request.end();
+      request.setHeader(SENT_AT_HEADER, Date.now()).end();
     });
   return { send, close: () => agent.destroy() };
 };

@@ -64,6 +64,8 @@ export const POD_NETWORK = '10.244.0.0/16';
 export const SERVICE_NETWORK = '10.96.0.0/16';
 export const NODES = ['node-1', 'node-2'] as const;
 export const SCRAPE_INTERVAL = '1s';
+/** The load generator sends its time in this header, in epoch ms, so that the farm can log a delayed request. */
+export const SENT_AT_HEADER = 'x-sent-at';
 
 /** Traefik's ingress-nginx provider serves this class, so that the class `nginx` is left to the real controller. */
 export const TRAEFIK_NGINX_CLASS = 'traefik-nginx';

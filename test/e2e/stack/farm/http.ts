@@ -3,6 +3,7 @@ import http from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import tls from 'node:tls';
+import { createFarmDelayLog, type LogFarmDelay } from './delays.ts';
 import { drawRequestOutcome, type FarmPod, type FarmPods, type PodConnection, recordPodRequest } from './pods.ts';
 import type { LogFarmRequest } from './request-log.ts';
 
@@ -17,8 +18,14 @@ const sendTruncatedResponse = (response: http.ServerResponse): void => {
   response.write('{', () => response.destroy());
 };
 
-const respondToHttpRequest = (connection: HttpConnection, response: http.ServerResponse, log: LogFarmRequest): void => {
+const respondToHttpRequest = (
+  connection: HttpConnection,
+  response: http.ServerResponse,
+  log: LogFarmRequest,
+  logDelay: LogFarmDelay,
+): void => {
   const { pod } = connection;
+  const arrivedAt = Date.now();
   if (pod.behaviour.hangs) {
     log(pod, response.req.headers, 0, 0);
     return;
@@ -36,6 +43,7 @@ const respondToHttpRequest = (connection: HttpConnection, response: http.ServerR
     });
     response.end(JSON.stringify(pod.identity));
     recordPodRequest(pod.http, String(code), ms);
+    logDelay(response.req.headers, arrivedAt, ms);
   };
   setTimeout(fails && pod.behaviour.cutsOff ? () => sendTruncatedResponse(response) : send, ms);
 };
@@ -49,6 +57,7 @@ const resetConnection = (socket: Socket): void => {
 /** Creates the server that responds to the HTTP requests of all fake pods, each on its own IP. */
 export const createFarmHttpServer = (pods: FarmPods, log: LogFarmRequest): http.Server => {
   const connections = new WeakMap<Socket, HttpConnection>();
+  const logDelay = createFarmDelayLog();
   const server = http.createServer((incoming, response) => {
     const connection = connections.get(incoming.socket);
     if (!connection || connection.pod.stopped) {
@@ -57,7 +66,7 @@ export const createFarmHttpServer = (pods: FarmPods, log: LogFarmRequest): http.
     }
     connection.busy += 1;
     incoming.resume();
-    respondToHttpRequest(connection, response, log);
+    respondToHttpRequest(connection, response, log, logDelay);
     response.on('close', () => {
       connection.busy -= 1;
       if (connection.pod.stopped) connection.finish();
