@@ -4,6 +4,7 @@
 //    ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { inControllerShop } from '../acceptance/harness/controller-shop.ts';
 import { buildGroupRelease, inGroupShop } from '../acceptance/harness/group-shop.ts';
 import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/harness/log-lines.ts';
 import { startShopRelease } from '../acceptance/harness/rollout-control.ts';
@@ -134,3 +135,10 @@ if (isSelected(['pruned-service']))
       saveSnapshot(team, 'pruned-service');
     },
   );
+if (isSelected(['flagger-paused-at-20']))
+  await inControllerShop('Flagger', async (shop) => {
+    await shop.users();
+    await shop.start({ metrics: '- preset: auto', until: '20' }).ended;
+    await shop.give('pause');
+    saveSnapshot(shop, 'flagger-paused-at-20');
+  })();

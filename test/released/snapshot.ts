@@ -19,6 +19,7 @@ const KINDS: readonly (readonly [apiVersion: string, kind: string])[] = [
   ['v1', 'ConfigMap'],
   ['v1', 'Secret'],
   ['coordination.k8s.io/v1', 'Lease'],
+  ['flagger.app/v1beta1', 'Canary'],
 ];
 
 /** `command: rollback` reads the previous pod template from a ReplicaSet without pods. */

@@ -29,7 +29,7 @@ import type { FollowContext } from './context.ts';
 const { run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges } = planSchema.shape;
 const { asked, steps, reason } = rolloutSchema.shape;
 
-const noteSchema = z.object({
+export const noteSchema = z.object({
   id: objectNameSchema,
   deployment: objectNameSchema,
   revision: z.object({

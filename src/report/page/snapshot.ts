@@ -46,7 +46,7 @@ const HISTORY_SCHEMA = z.object({
  * The cluster state that one workflow step read. It is published next to the status page, so it contains nothing that
  * the page would not show.
  */
-const SNAPSHOT_SCHEMA = z.object({
+export const SNAPSHOT_SCHEMA = z.object({
   schemaVersion: z.literal(1),
   cluster: textSchema,
   /** The namespaces that were read, such as `shop` or `all namespaces`. */

@@ -139,9 +139,9 @@ interface HelmRollbackOptions {
 }
 
 /**
- * Runs `helm rollback`, with a second attempt for one Helm 3 failure. Helm 3 fails if an object to restore exists in
- * the cluster but is not in the latest revision. The failed rollback creates a revision that has the object, so the
- * second attempt can succeed.
+ * Runs `helm rollback`, with a second attempt for one failure. Helm can fail if an object to restore exists in the
+ * cluster but is not in the latest revision. The failed rollback creates a revision that has the object, so the second
+ * attempt can succeed.
  */
 const runHelmRollbackWithRetry = async (
   context: TaskContext,
