@@ -1,5 +1,5 @@
 import { getOwnProperty, type SourceField } from './read/field.ts';
-import { buildManualStepRow, type ConversionRow, toActionsExpression } from './row.ts';
+import { Row, toActionsExpression } from './row.ts';
 
 const TEAMS_TARGET = ['teams-webhook', 'the URL of a Microsoft Teams workflow'] as const;
 
@@ -17,16 +17,16 @@ const TARGETS_BY_PROVIDER: Readonly<Record<string, readonly [input: string, secr
  * Converts a Flagger or Argo Rollouts alert provider to a notification input. The provider's webhook URL is a secret
  * that `migrate` never reads, so the user must create a repository secret for it.
  */
-export const convertAlertProvider = (field: SourceField, type: string): ConversionRow => {
+export const convertAlertProvider = (field: SourceField, type: string): Row => {
   const [input, secretDescription] = getOwnProperty(TARGETS_BY_PROVIDER, type) ?? [];
   if (input === undefined)
-    return buildManualStepRow(
+    return Row.manual(
       field,
       'Send this notification from a step after the release, using the outputs `status` and `reason`.',
     );
   const secret = input.toUpperCase().replace('-', '_');
   return {
-    ...buildManualStepRow(
+    ...Row.manual(
       field,
       `Create the secret \`${secret}\` with ${secretDescription}. A release has one such destination, which is also notified of successful rollouts.`,
     ),

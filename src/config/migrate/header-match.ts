@@ -10,7 +10,7 @@ import {
   type RegexNode,
 } from '../../base/util/regex/parse.ts';
 import { RESERVED_COHORT_HEADERS } from '../release/cohort.ts';
-import { readFieldText, type SourceField } from './read/field.ts';
+import type { SourceField } from './read/field.ts';
 
 export const SINGLE_COHORT_NOTE =
   'Users can only be selected by one cookie value, or by the value, prefix or RE2 regex of one header. Have your CDN or login service set one for the whole group.';
@@ -35,7 +35,7 @@ interface HeaderMatcher {
 }
 
 export const readHeaderMatcher = (matcher: SourceField): HeaderMatcher =>
-  Object.fromEntries(['exact', 'prefix', 'suffix', 'regex'].map((key) => [key, readFieldText(matcher, key)]));
+  Object.fromEntries(['exact', 'prefix', 'suffix', 'regex'].map((key) => [key, matcher.text(key)]));
 
 export const isExactMatchInput = (input: string): boolean => !/^header \S+ (prefix|regex) /.test(input);
 

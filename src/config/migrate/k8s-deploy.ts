@@ -1,32 +1,14 @@
 import { stripImageTagAndDigest } from '../../base/kube/objects/image-name.ts';
 import { DEPLOYMENT } from '../../base/kube/objects/objects.ts';
-import {
-  getFieldKey,
-  getRootField,
-  getSpecField,
-  getSubfield,
-  isFieldSet,
-  listChildFields,
-  listFieldItems,
-  parseFiniteNumber,
-  readFieldText,
-  type SourceField,
-  type SourceObject,
-} from './read/field.ts';
+import { getRootField, getSpecField, parseFiniteNumber, type SourceField, type SourceObject } from './read/field.ts';
 import { isSourceOfKind } from './read/sources.ts';
 import { buildImageInputRow, type MigrationContext, type SourceRelease } from './release.ts';
 import {
   applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildManualStepRow,
   buildUnrecognisedFieldRows,
-  buildUnsupportedFieldRow,
-  type ConversionRow,
   type FieldMappings,
   mapDurationToConfig,
-  mapFieldToConfig,
-  markConversionRowAsRemark,
+  Row,
   toActionsExpression,
 } from './row.ts';
 import {
@@ -40,34 +22,34 @@ import {
 // The inputs of Azure/k8s-deploy, each with its note for the migration report. Source: Azure/k8s-deploy 4fa6d56,
 // action.yml.
 const INPUT_MAPPINGS: FieldMappings = [
-  ['action strategy', buildConvertedFieldRow, 'The steps.'],
-  ['token', buildConvertedFieldRow, "`github-token` defaults to the job's token."],
-  ['imagepullsecrets', buildManualStepRow, 'Add them to the manifest as `imagePullSecrets`.'],
+  ['action strategy', Row.converted, 'The steps.'],
+  ['token', Row.converted, "`github-token` defaults to the job's token."],
+  ['imagepullsecrets', Row.manual, 'Add them to the manifest as `imagePullSecrets`.'],
   [
     'baseline-and-canary-replicas',
-    buildChangedBehaviourRow,
+    Row.changed,
     'There is no baseline. The canary is compared with stable, and scaled to match its weight.',
   ],
-  ['traffic-split-annotations', buildManualStepRow, 'Add them to the TrafficSplit in your manifests.'],
+  ['traffic-split-annotations', Row.manual, 'Add them to the TrafficSplit in your manifests.'],
   [
     'route-method',
-    buildManualStepRow,
+    Row.manual,
     "The Service's selector is not switched. It needs a route that can split traffic, which the action discovers.",
   ],
-  ['version-switch-buffer', buildManualStepRow, 'Set `interval`, with a unit, for the time before the switch.'],
-  ['force server-side', buildManualStepRow, 'Pass this to the `kubectl apply` step for your other objects.'],
+  ['version-switch-buffer', Row.manual, 'Set `interval`, with a unit, for the time before the switch.'],
+  ['force server-side', Row.manual, 'Pass this to the `kubectl apply` step for your other objects.'],
   [
     'annotate-resources annotate-namespace pull-images',
-    buildUnsupportedFieldRow,
+    Row.unsupported,
     'The action leaves no run annotations on objects.',
   ],
   [
     'private-cluster resource-group name resource-type',
-    buildManualStepRow,
+    Row.manual,
     'Commands are not tunnelled through Azure. The runner must be able to reach the API server.',
   ],
-  ['skip-tls-verify', buildManualStepRow, 'TLS verification is configured in the kubeconfig.'],
-  ['kubectl-version', buildConvertedFieldRow, 'Not needed, because the action does not run kubectl.'],
+  ['skip-tls-verify', Row.manual, 'TLS verification is configured in the kubeconfig.'],
+  ['kubectl-version', Row.converted, 'Not needed, because the action does not run kubectl.'],
 ];
 
 interface DeployStep {
@@ -80,11 +62,13 @@ interface DeployStep {
  * variables.
  */
 const readDeployStepInput = ({ job, step }: DeployStep, name: string): string =>
-  readFieldText(step, 'with', name).replace(
-    /\$\{\{\s*env\.([\w-]+)\s*\}\}/g,
-    (match: string, key: string) =>
-      [step, job, getRootField(step.source)].map((scope) => readFieldText(scope, 'env', key)).find(Boolean) ?? match,
-  );
+  step
+    .text('with', name)
+    .replace(
+      /\$\{\{\s*env\.([\w-]+)\s*\}\}/g,
+      (match: string, key: string) =>
+        [step, job, getRootField(step.source)].map((scope) => scope.text('env', key)).find(Boolean) ?? match,
+    );
 
 const readMultilineStepInput = (deployStep: DeployStep, name: string): readonly string[] =>
   readDeployStepInput(deployStep, name)
@@ -107,67 +91,66 @@ const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: Migrati
   );
 };
 
-const buildStepInputRow = (field: SourceField, name: string, value: string): ConversionRow => {
+const buildStepInputRow = (field: SourceField, name: string, value: string): Row => {
   const inputs = { [name]: value };
   const isComputedByWorkflow = /\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value);
-  if (!isComputedByWorkflow) return { ...buildConvertedFieldRow(field, `\`${name}\``), inputs };
+  if (!isComputedByWorkflow) return { ...Row.converted(field, `\`${name}\``), inputs };
   const text = `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`;
-  return { ...buildManualStepRow(field, text), inputs };
+  return { ...Row.manual(field, text), inputs };
 };
 
 /** k8s-deploy sets each image on the containers that use the same image repository. */
-const convertImagesInput = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
-  const field = getSubfield(deployStep.step, 'with', 'images');
+const convertImagesInput = (deployStep: DeployStep, deployment: SourceObject | null): readonly Row[] => {
+  const field = deployStep.step.get('with', 'images');
   const images = readMultilineStepInput(deployStep, 'images');
   if (images.length === 0) return deployment === null ? [buildImageInputRow(field, null, '')] : [];
-  const containers =
-    deployment === null ? [] : listFieldItems(getSubfield(getSpecField(deployment), 'template', 'spec', 'containers'));
+  const containers = deployment === null ? [] : getSpecField(deployment).items('template', 'spec', 'containers');
   const containerImages: string[] = [];
   for (const container of containers) {
-    const repository = stripImageTagAndDigest(readFieldText(container, 'image'));
+    const repository = stripImageTagAndDigest(container.text('image'));
     const image = images.find((candidate) => stripImageTagAndDigest(candidate) === repository);
     if (image === undefined) continue;
-    const name = readFieldText(container, 'name').replace(/[^\w-]/g, '');
+    const name = container.text('name').replace(/[^\w-]/g, '');
     containerImages.push(containers.length > 1 ? `${name}=${image}` : image);
   }
   if (containerImages.length > 0) return [buildStepInputRow(field, 'image', containerImages.join('\n'))];
   const unmatchedImage = images.find((image) => deployment === null || stripImageTagAndDigest(image).includes('${{'));
   if (unmatchedImage === undefined)
     return [
-      buildChangedBehaviourRow(
+      Row.changed(
         field,
         'No container in the Deployment uses these repositories, so the manifest is released unchanged.',
       ),
     ];
   return [
     buildStepInputRow(field, 'image', unmatchedImage),
-    buildManualStepRow(field, 'The sources do not show which container gets which image. Check `image`.'),
+    Row.manual(field, 'The sources do not show which container gets which image. Check `image`.'),
   ];
 };
 
 const OTHER_OBJECTS_NOTE =
   "Only the Deployment's pod template is released. Apply other objects in an earlier step with `kubectl apply`.";
 
-const convertWorkloadInputs = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
-  const field = getSubfield(deployStep.step, 'with', 'manifests');
-  const rows: ConversionRow[] = [];
+const convertWorkloadInputs = (deployStep: DeployStep, deployment: SourceObject | null): readonly Row[] => {
+  const field = deployStep.step.get('with', 'manifests');
+  const rows: Row[] = [];
   if (deployment === null) {
     const noDeploymentNote =
       'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
     rows.push({
-      ...buildManualStepRow(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
+      ...Row.manual(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
       inputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
     });
   } else {
     rows.push({
-      ...buildManualStepRow(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
+      ...Row.manual(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
       inputs: { manifest: deployment.file ?? '' },
     });
   }
   const namespace =
     readDeployStepInput(deployStep, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
   if (namespace !== '') {
-    rows.push(buildStepInputRow(getSubfield(deployStep.step, 'with', 'namespace'), 'namespace', namespace));
+    rows.push(buildStepInputRow(deployStep.step.get('with', 'namespace'), 'namespace', namespace));
   }
   rows.push(...convertImagesInput(deployStep, deployment));
   return rows;
@@ -175,51 +158,49 @@ const convertWorkloadInputs = (deployStep: DeployStep, deployment: SourceObject 
 
 /** Returns the job and all jobs that it depends on through `needs`, directly or indirectly. */
 const listJobWithDependencies = (job: SourceField): readonly SourceField[] => {
-  const names = new Set([getFieldKey(job)]);
-  const getJobField = (name: string): SourceField => getSubfield(getRootField(job.source), 'jobs', name);
+  const names = new Set([job.key]);
+  const getJobField = (name: string): SourceField => getRootField(job.source).get('jobs', name);
   for (const name of names) {
     // `needs` is either one job's name or a list of names.
-    const needs = getSubfield(getJobField(name), 'needs');
-    for (const dependency of [needs, ...listFieldItems(needs)]) names.add(readFieldText(dependency));
+    const needs = getJobField(name).get('needs');
+    for (const dependency of [needs, ...needs.items()]) names.add(dependency.text());
   }
-  return [...names].map(getJobField).filter(isFieldSet);
+  return [...names].map(getJobField).filter((field) => field.isSet());
 };
 
 /** Lists the GitHub environments of the jobs between two steps. Each of them may require a reviewer's approval. */
 const listGitHubEnvironmentsBetweenSteps = (previous: DeployStep, next: DeployStep): readonly SourceField[] => {
-  const earlierJobs = listJobWithDependencies(previous.job).map(getFieldKey);
+  const earlierJobs = listJobWithDependencies(previous.job).map((field) => field.key);
   return listJobWithDependencies(next.job)
-    .filter((job) => !earlierJobs.includes(getFieldKey(job)))
-    .map((job) => getSubfield(job, 'environment'))
-    .filter(isFieldSet);
+    .filter((job) => !earlierJobs.includes(job.key))
+    .map((job) => job.get('environment'))
+    .filter((field) => field.isSet());
 };
 
-const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployStep[]): readonly ConversionRow[] => {
+const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployStep[]): readonly Row[] => {
   const strategy = readDeployStepInput(first, 'strategy').toLowerCase();
-  const field = getSubfield(first.step, 'with', 'strategy');
+  const field = first.step.get('with', 'strategy');
   if (!['canary', 'blue-green'].includes(strategy)) return convertStepsToConfigRows(field, []);
   const forwardSteps = deploySteps.filter((deployStep) => getDeployStepAction(deployStep) !== 'reject');
   const canarySteps: ConvertedStep[] = [];
-  const rows: ConversionRow[] = [];
+  const rows: Row[] = [];
   for (const [index, deployStep] of forwardSteps.entries()) {
     if (getDeployStepAction(deployStep) !== 'deploy') continue;
     const percentage = parseFiniteNumber(readDeployStepInput(deployStep, 'percentage'));
     if (percentage) {
-      rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedFieldRow, 'The weights.']]));
+      rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', Row.converted, 'The weights.']]));
     } else {
       rows.push(
-        buildChangedBehaviourRow(
-          getSubfield(deployStep.step, 'with', 'percentage'),
+        Row.changed(
+          deployStep.step.get('with', 'percentage'),
           'The percentage is not a literal number, so the first step uses 5%.',
         ),
       );
     }
     const next = forwardSteps[index + 1];
     const gates =
-      next === undefined
-        ? [getSubfield(deployStep.step, 'uses')]
-        : listGitHubEnvironmentsBetweenSteps(deployStep, next);
-    rows.push(...gates.map((gate) => buildChangedBehaviourRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
+      next === undefined ? [deployStep.step.get('uses')] : listGitHubEnvironmentsBetweenSteps(deployStep, next);
+    rows.push(...gates.map((gate) => Row.changed(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
     canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, approval: gates.length > 0 });
   }
 
@@ -228,17 +209,17 @@ const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployS
   return [...rows, ...convertStepsToConfigRows(field, steps)];
 };
 
-const convertTrafficSplitMethod = (deployStep: DeployStep): readonly ConversionRow[] => {
-  const field = getSubfield(deployStep.step, 'with', 'traffic-split-method');
+const convertTrafficSplitMethod = (deployStep: DeployStep): readonly Row[] => {
+  const field = deployStep.step.get('with', 'traffic-split-method');
   if (readDeployStepInput(deployStep, 'strategy').toLowerCase() !== 'canary')
-    return applyFieldMappings(getSubfield(deployStep.step, 'with'), [
-      ['traffic-split-method percentage', buildConvertedFieldRow, 'Not used with this strategy.'],
+    return applyFieldMappings(deployStep.step.get('with'), [
+      ['traffic-split-method percentage', Row.converted, 'Not used with this strategy.'],
     ]);
   if (readDeployStepInput(deployStep, 'traffic-split-method').toLowerCase() !== 'smi')
     return [buildReplicaSplitRow(field)];
   // The names of the SMI objects are from Azure/k8s-deploy, src/strategyHelpers/canary/smiCanaryHelper.ts.
   return [
-    buildManualStepRow(
+    Row.manual(
       field,
       'k8s-deploy created the TrafficSplit `SERVICE-workflow-rollout` and objects ending in `-stable`. Keep only the `-stable` backend, and set `route`, `service` and `deployment` to these objects.',
     ),
@@ -246,29 +227,29 @@ const convertTrafficSplitMethod = (deployStep: DeployStep): readonly ConversionR
 };
 
 /** In k8s-deploy's `timeout`, a number without a unit means minutes. */
-const convertTimeoutInput = (timeout: SourceField): readonly ConversionRow[] => {
-  const text = readFieldText(timeout);
+const convertTimeoutInput = (timeout: SourceField): readonly Row[] => {
+  const text = timeout.text();
   if (parseFiniteNumber(text) === null) return mapDurationToConfig(timeout, 'ready-timeout');
-  return [mapFieldToConfig(timeout, { 'ready-timeout': `${text}m` })];
+  return [Row.config(timeout, { 'ready-timeout': `${text}m` })];
 };
 
-const convertDeployStep = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
+const convertDeployStep = (deployStep: DeployStep, deployment: SourceObject | null): readonly Row[] => {
   if (getDeployStepAction(deployStep) !== 'deploy')
     return [
-      buildChangedBehaviourRow(
+      Row.changed(
         deployStep.step,
         'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.',
       ),
     ];
-  const inputs = getSubfield(deployStep.step, 'with');
+  const inputs = deployStep.step.get('with');
   return [
     ...convertWorkloadInputs(deployStep, deployment),
     ...convertTrafficSplitMethod(deployStep),
-    ...convertTimeoutInput(getSubfield(inputs, 'timeout')),
+    ...convertTimeoutInput(inputs.get('timeout')),
     ...applyFieldMappings(inputs, INPUT_MAPPINGS),
     ...applyFieldMappings(deployStep.step, [
-      ['uses name id', buildConvertedFieldRow, 'The new step.'],
-      ['if env continue-on-error timeout-minutes', buildManualStepRow, 'Copy this to the new step.'],
+      ['uses name id', Row.converted, 'The new step.'],
+      ['if env continue-on-error timeout-minutes', Row.manual, 'Copy this to the new step.'],
     ]),
   ];
 };
@@ -277,13 +258,13 @@ const convertDeployStepsOfRelease = (
   first: DeployStep,
   deploySteps: readonly DeployStep[],
   deployment: SourceObject | null,
-): readonly ConversionRow[] => {
+): readonly Row[] => {
   const workflowNote =
     "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
   const rows = [
     ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, deployment)),
     ...convertStrategyToSteps(first, deploySteps),
-    markConversionRowAsRemark(buildManualStepRow(first.step, workflowNote)),
+    Row.remark(Row.manual(first.step, workflowNote)),
   ];
   return [...rows, ...deploySteps.flatMap(({ step }) => buildUnrecognisedFieldRows(step, rows))];
 };
@@ -305,12 +286,9 @@ const isDeployStepOfSameRelease = (deployStep: DeployStep, [first, ...others]: r
 
 /** Returns one release for each Deployment that the k8s-deploy steps of a workflow or a composite action deploy. */
 export const convertK8sDeployWorkflow = (source: SourceObject, context: MigrationContext): readonly SourceRelease[] => {
-  const deploySteps = [
-    ...listChildFields(getSubfield(getRootField(source), 'jobs')),
-    getSubfield(getRootField(source), 'runs'),
-  ]
-    .flatMap((job) => listFieldItems(getSubfield(job, 'steps')).map((step) => ({ job, step })))
-    .filter(({ step }) => /^azure\/k8s-deploy@/i.test(readFieldText(step, 'uses')));
+  const deploySteps = [...getRootField(source).children('jobs'), getRootField(source).get('runs')]
+    .flatMap((job) => job.items('steps').map((step) => ({ job, step })))
+    .filter(({ step }) => /^azure\/k8s-deploy@/i.test(step.text('uses')));
   const groups: [DeployStep, ...DeployStep[]][] = [];
   for (const deployStep of deploySteps) {
     const matchingGroups = groups.filter((group) => isDeployStepOfSameRelease(deployStep, group));

@@ -1,16 +1,5 @@
 import { convertHeaderMatcherToMatchInput, SINGLE_COHORT_NOTE } from './header-match.ts';
-import {
-  getSpecField,
-  getSubfield,
-  isFieldSet,
-  listChildFields,
-  listFieldItems,
-  parseFiniteNumber,
-  readFieldDuration,
-  readFieldText,
-  type SourceField,
-  type SourceObject,
-} from './read/field.ts';
+import { getSpecField, parseFiniteNumber, type SourceField, type SourceObject } from './read/field.ts';
 import {
   buildIncompleteObjectRow,
   checkWorkloadKindSupported,
@@ -19,16 +8,7 @@ import {
   type MigrationContext,
   type SourceRelease,
 } from './release.ts';
-import {
-  applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildManualStepRow,
-  buildUnsupportedFieldRow,
-  type ConversionRow,
-  type FieldMappings,
-  mapFieldToConfig,
-} from './row.ts';
+import { applyFieldMappings, type FieldMappings, Row } from './row.ts';
 import {
   APPROVAL_STEP_NOTE,
   buildReplicaSplitRow,
@@ -40,35 +20,35 @@ import {
 // The Rollout's fields are defined in openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go. `objectRef` and `weight`
 // are from v1alpha1.
 const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
-  ['enableExtraWorkloadForCanary', buildConvertedFieldRow, 'The canary always has its own Deployment.'],
-  ['failureThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
-  ['patchPodTemplateMetadata', buildUnsupportedFieldRow, 'Role-specific pod labels and annotations are not supported.'],
+  ['enableExtraWorkloadForCanary', Row.converted, 'The canary always has its own Deployment.'],
+  ['failureThreshold', Row.unsupported, 'The ready threshold is not configurable.'],
+  ['patchPodTemplateMetadata', Row.unsupported, 'Role-specific pod labels and annotations are not supported.'],
 ];
 
-const convertKruiseRouteName = (field: SourceField, kind: string): readonly ConversionRow[] => {
-  const name = readFieldText(field);
-  return name === '' ? [] : [mapFieldToConfig(field, { route: [`${kind}/${name}`] })];
+const convertKruiseRouteName = (field: SourceField, kind: string): readonly Row[] => {
+  const name = field.text();
+  return name === '' ? [] : [Row.config(field, { route: [`${kind}/${name}`] })];
 };
 
-const convertCustomNetworkRef = (networkRef: SourceField): readonly ConversionRow[] => {
-  const kind = readFieldText(networkRef, 'kind');
-  if (kind === 'DestinationRule') return [buildConvertedFieldRow(networkRef, 'Copied for the canary.')];
+const convertCustomNetworkRef = (networkRef: SourceField): readonly Row[] => {
+  const kind = networkRef.text('kind');
+  if (kind === 'DestinationRule') return [Row.converted(networkRef, 'Copied for the canary.')];
   return [
-    ...convertKruiseRouteName(getSubfield(networkRef, 'name'), kind.toLowerCase()),
-    ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedFieldRow, '`route`']]),
+    ...convertKruiseRouteName(networkRef.get('name'), kind.toLowerCase()),
+    ...applyFieldMappings(networkRef, [['apiVersion kind', Row.converted, '`route`']]),
   ];
 };
 
-const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionRow[] => {
-  const ingress = getSubfield(routing, 'ingress');
+const convertKruiseTrafficRouting = (routing: SourceField): readonly Row[] => {
+  const ingress = routing.get('ingress');
   return [
-    mapFieldToConfig(getSubfield(routing, 'service'), { service: readFieldText(routing, 'service') }),
-    ...convertKruiseRouteName(getSubfield(ingress, 'name'), readFieldText(ingress, 'classType') || 'nginx'),
-    ...applyFieldMappings(ingress, [['classType', buildConvertedFieldRow, '`route`']]),
-    ...convertKruiseRouteName(getSubfield(routing, 'gateway', 'httpRouteName'), 'httproute'),
-    ...listFieldItems(getSubfield(routing, 'customNetworkRefs')).flatMap(convertCustomNetworkRef),
+    Row.config(routing.get('service'), { service: routing.text('service') }),
+    ...convertKruiseRouteName(ingress.get('name'), ingress.text('classType') || 'nginx'),
+    ...applyFieldMappings(ingress, [['classType', Row.converted, '`route`']]),
+    ...convertKruiseRouteName(routing.get('gateway', 'httpRouteName'), 'httproute'),
+    ...routing.items('customNetworkRefs').flatMap(convertCustomNetworkRef),
     ...applyFieldMappings(routing, [
-      ['gracePeriodSeconds', buildChangedBehaviourRow, 'Each weight is verified as far as the router allows.'],
+      ['gracePeriodSeconds', Row.changed, 'Each weight is verified as far as the router allows.'],
     ]),
   ];
 };
@@ -78,13 +58,9 @@ const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionR
  * exact or regex match on a single header.
  */
 const convertKruiseMatchToMatchInput = (condition: SourceField, router: string): string | null => {
-  const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
-  if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length !== 1) return null;
-  const [name, value, type] = [
-    readFieldText(header, 'name'),
-    readFieldText(header, 'value'),
-    readFieldText(header, 'type'),
-  ];
+  const [header, ...otherHeaders] = condition.items('headers');
+  if (header === undefined || otherHeaders.length > 0 || condition.children().length !== 1) return null;
+  const [name, value, type] = [header.text('name'), header.text('value'), header.text('type')];
   // On ingress-nginx, Kruise reads this header's value as a cookie's name
   // (lua_configuration/trafficrouting_ingress/nginx.lua).
   if (router === 'nginx' && name === 'canary-by-cookie')
@@ -93,87 +69,81 @@ const convertKruiseMatchToMatchInput = (condition: SourceField, router: string):
   return ['', 'Exact'].includes(type) ? convertHeaderMatcherToMatchInput(name, { exact: value }, router) : null;
 };
 
-const convertKruiseMatch = (condition: SourceField, isFirstOfSeveralSteps: boolean, router: string): ConversionRow => {
+const convertKruiseMatch = (condition: SourceField, isFirstOfSeveralSteps: boolean, router: string): Row => {
   const match = isFirstOfSeveralSteps ? convertKruiseMatchToMatchInput(condition, router) : null;
-  if (match !== null) return mapFieldToConfig(condition, { match });
-  return buildManualStepRow(
-    condition,
-    `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`,
-  );
+  if (match !== null) return Row.config(condition, { match });
+  return Row.manual(condition, `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`);
 };
 
 /** Reads a step's traffic weight, or else its percentage of replicas. Returns null if that is missing or 0. */
 const readKruiseStepWeight = (step: SourceField): number | null => {
-  const replicasPercentage = /^\d+%$/.exec(readFieldText(step, 'replicas'))?.[0] ?? '';
-  const text = readFieldText(step, 'traffic') || readFieldText(step, 'weight') || replicasPercentage;
+  const replicasPercentage = /^\d+%$/.exec(step.text('replicas'))?.[0] ?? '';
+  const text = step.text('traffic') || step.text('weight') || replicasPercentage;
   return parseFiniteNumber(text.replace(/%$/, '')) || null;
 };
 
 /** Returns the `classType` of the Rollout's Ingress, or '' if it uses another kind of route. */
 const readKruiseIngressType = (routings: SourceField): string => {
-  const ingress = listFieldItems(routings)
-    .map((routing) => getSubfield(routing, 'ingress'))
-    .find(isFieldSet);
-  return ingress === undefined ? '' : readFieldText(ingress, 'classType') || 'nginx';
+  const ingress = routings
+    .items()
+    .map((routing) => routing.get('ingress'))
+    .find((field) => field.isSet());
+  return ingress === undefined ? '' : ingress.text('classType') || 'nginx';
 };
 
-const convertKruiseSteps = (
-  stepsField: SourceField,
-  splitsByReplicas: boolean,
-  router: string,
-): readonly ConversionRow[] => {
-  const sourceSteps = listFieldItems(stepsField);
+const convertKruiseSteps = (stepsField: SourceField, splitsByReplicas: boolean, router: string): readonly Row[] => {
+  const sourceSteps = stepsField.items();
   const steps: ConvertedStep[] = [];
-  const rows: ConversionRow[] = [];
+  const rows: Row[] = [];
   for (const [index, step] of sourceSteps.entries()) {
-    const matchRows = listFieldItems(getSubfield(step, 'matches')).map((condition) =>
-      convertKruiseMatch(condition, index === 0 && sourceSteps.length > 1, router),
-    );
+    const matchRows = step
+      .items('matches')
+      .map((condition) => convertKruiseMatch(condition, index === 0 && sourceSteps.length > 1, router));
     const hasCohort = matchRows.some(({ status }) => status === 'carried');
     const weight = hasCohort ? 0 : readKruiseStepWeight(step);
     if (weight === null || weight === steps.at(-1)?.weight) {
-      rows.push(buildUnsupportedFieldRow(step, 'Not converted, because it sets no new weight.'));
+      rows.push(Row.unsupported(step, 'Not converted, because it sets no new weight.'));
       continue;
     }
     const weightProblem = findStepWeightProblem(weight, steps, splitsByReplicas);
     if (weightProblem !== null) {
-      rows.push(buildUnsupportedFieldRow(step, weightProblem));
+      rows.push(Row.unsupported(step, weightProblem));
       continue;
     }
 
-    const duration = readFieldDuration(step, 'pause', 'duration');
+    const duration = step.duration('pause', 'duration');
     steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
     rows.push(...matchRows);
-    if (duration === null) rows.push(buildChangedBehaviourRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE));
-    else rows.push(buildConvertedFieldRow(getSubfield(step, 'pause', 'duration'), '`interval`'));
+    if (duration === null) rows.push(Row.changed(step.get('pause'), APPROVAL_STEP_NOTE));
+    else rows.push(Row.converted(step.get('pause', 'duration'), '`interval`'));
     rows.push(
       ...applyFieldMappings(step, [
-        ['traffic weight', buildConvertedFieldRow, 'The weights.'],
-        ['replicas', buildChangedBehaviourRow, 'The canary is scaled to match its weight.'],
-        ['requestHeaderModifier', buildUnsupportedFieldRow, 'Request headers cannot be modified for the canary.'],
+        ['traffic weight', Row.converted, 'The weights.'],
+        ['replicas', Row.changed, 'The canary is scaled to match its weight.'],
+        ['requestHeaderModifier', Row.unsupported, 'Request headers cannot be modified for the canary.'],
       ]),
     );
   }
   return [...rows, ...convertStepsToConfigRows(stepsField, steps)];
 };
 
-const convertKruiseSpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
-  const reference = [getSubfield(spec, 'workloadRef'), getSubfield(spec, 'objectRef', 'workloadRef')].find(isFieldSet);
+const convertKruiseSpec = (spec: SourceField, context: MigrationContext): readonly Row[] => {
+  const reference = [spec.get('workloadRef'), spec.get('objectRef', 'workloadRef')].find((field) => field.isSet());
   if (reference === undefined) return [buildIncompleteObjectRow(spec, '`workloadRef`')];
   const unsupportedRow = checkWorkloadKindSupported(reference);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const blueGreen = getSubfield(spec, 'strategy', 'blueGreen');
-  const strategy = isFieldSet(blueGreen) ? blueGreen : getSubfield(spec, 'strategy', 'canary');
-  const routings = getSubfield(strategy, 'trafficRoutings');
-  const splitsByReplicas = listFieldItems(routings).length === 0;
+  const blueGreen = spec.get('strategy', 'blueGreen');
+  const strategy = blueGreen.isSet() ? blueGreen : spec.get('strategy', 'canary');
+  const routings = strategy.get('trafficRoutings');
+  const splitsByReplicas = routings.items().length === 0;
   const rows = [...convertDeploymentReference(reference, context), convertSourceNamespace(spec.source)];
   if (splitsByReplicas) rows.push(buildReplicaSplitRow(routings));
-  else rows.push(...listFieldItems(routings).flatMap(convertKruiseTrafficRouting));
+  else rows.push(...routings.items().flatMap(convertKruiseTrafficRouting));
   rows.push(
-    ...convertKruiseSteps(getSubfield(strategy, 'steps'), splitsByReplicas, readKruiseIngressType(routings)),
+    ...convertKruiseSteps(strategy.get('steps'), splitsByReplicas, readKruiseIngressType(routings)),
     ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS),
     ...applyFieldMappings(spec, [
-      ['disabled strategy.paused', buildChangedBehaviourRow, 'Disable the workflow, or send `command: pause`.'],
+      ['disabled strategy.paused', Row.changed, 'Disable the workflow, or send `command: pause`.'],
     ]),
   );
   return rows;

@@ -1,14 +1,7 @@
 import type { Json } from '../../base/util/units.ts';
 import { formatDurationInput } from '../text/durations.ts';
 import { formatBacktickList } from '../text/words.ts';
-import {
-  getSubfield,
-  isFieldSet,
-  listChildFields,
-  readFieldDuration,
-  type SourceField,
-  type SourceFieldPath,
-} from './read/field.ts';
+import type { SourceField, SourceFieldPath } from './read/field.ts';
 
 export type ConfigValues = Readonly<Record<string, Json>>;
 export type StepInputValues = Readonly<Record<string, string>>;
@@ -23,7 +16,7 @@ export type ConversionStatus = 'by-hand' | 'lost' | 'changed' | 'carried';
  * One row of the migration report, about one source field. The generated files are built only from rows, so each
  * setting can be traced to its source.
  */
-export interface ConversionRow {
+export interface Row {
   readonly status: ConversionStatus;
   readonly field: SourceField;
   /** The note for the migration report, with code in backticks. It never quotes a value that could hold a secret. */
@@ -41,28 +34,31 @@ export interface ConversionRow {
   readonly isRemark?: true;
 }
 
-type RowBuilder = (field: SourceField, text: string, config?: ConfigValues) => ConversionRow;
+type RowBuilder = (field: SourceField, text: string, config?: ConfigValues) => Row;
 
-const createConversionRowBuilder =
+const createRowBuilder =
   (status: ConversionStatus): RowBuilder =>
   (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
 
-export const buildManualStepRow: RowBuilder = createConversionRowBuilder('by-hand');
-export const buildUnsupportedFieldRow: RowBuilder = createConversionRowBuilder('lost');
-export const buildChangedBehaviourRow: RowBuilder = createConversionRowBuilder('changed');
-export const buildConvertedFieldRow: RowBuilder = createConversionRowBuilder('carried');
-
-export const mapFieldToConfig = (field: SourceField, config: ConfigValues): ConversionRow =>
-  buildConvertedFieldRow(field, formatBacktickList(Object.keys(config)), config);
-export const markConversionRowAsRemark = (row: ConversionRow): ConversionRow => ({ ...row, isRemark: true });
+/** Builds rows. The first four functions stand for the four values of `ConversionStatus`. */
+export const Row = {
+  manual: createRowBuilder('by-hand'),
+  unsupported: createRowBuilder('lost'),
+  changed: createRowBuilder('changed'),
+  converted: createRowBuilder('carried'),
+  /** Builds the row of a field that became these settings, with their names as its note. */
+  config: (field: SourceField, config: ConfigValues): Row =>
+    Row.converted(field, formatBacktickList(Object.keys(config)), config),
+  remark: (row: Row): Row => ({ ...row, isRemark: true }),
+};
 
 /**
  * Converts a duration field to the setting `key`. For an invalid duration it returns no row, so that the migration
  * report lists the field as unrecognised.
  */
-export const mapDurationToConfig = (field: SourceField, key: string): readonly ConversionRow[] => {
-  const duration = readFieldDuration(field);
-  return duration === null ? [] : [mapFieldToConfig(field, { [key]: formatDurationInput(duration) })];
+export const mapDurationToConfig = (field: SourceField, key: string): readonly Row[] => {
+  const duration = field.duration();
+  return duration === null ? [] : [Row.config(field, { [key]: formatDurationInput(duration) })];
 };
 
 /**
@@ -71,12 +67,12 @@ export const mapDurationToConfig = (field: SourceField, key: string): readonly C
  */
 export type FieldMappings = readonly (readonly [names: string, buildRow: RowBuilder, text: string])[];
 
-export const applyFieldMappings = (field: SourceField, mappings: FieldMappings): readonly ConversionRow[] =>
+export const applyFieldMappings = (field: SourceField, mappings: FieldMappings): readonly Row[] =>
   mappings.flatMap(([names, buildRow, text]) =>
     names
       .split(' ')
-      .map((name) => getSubfield(field, ...name.split('.')))
-      .filter(isFieldSet)
+      .map((name) => field.get(...name.split('.')))
+      .filter((subfield) => subfield.isSet())
       .map((subfield) => buildRow(subfield, text)),
   );
 
@@ -87,27 +83,24 @@ const hasPathPrefix = (path: SourceFieldPath, prefix: SourceFieldPath): boolean 
   prefix.every((key, index) => path[index] === key);
 
 const isFieldEmpty = (field: SourceField): boolean =>
-  field.value === '' || (typeof field.value === 'object' && listChildFields(field).length === 0);
+  field.value === '' || (typeof field.value === 'object' && field.children().length === 0);
 
 /**
  * Adds a row to the migration report for each nested field that has none. This way, fields from newer versions of
  * Flagger or Argo Rollouts are never dropped silently.
  */
-export const buildUnrecognisedFieldRows = (
-  field: SourceField,
-  rows: readonly ConversionRow[],
-): readonly ConversionRow[] => {
+export const buildUnrecognisedFieldRows = (field: SourceField, rows: readonly Row[]): readonly Row[] => {
   const coveringRows = rows.filter((row) => row.field.source === field.source && row.isRemark !== true);
   if (coveringRows.some((row) => hasPathPrefix(field.path, row.field.path))) return [];
-  if (isFieldEmpty(field)) return [buildConvertedFieldRow(field, 'Empty.')];
+  if (isFieldEmpty(field)) return [Row.converted(field, 'Empty.')];
   const nestedRows = rows.filter(
     (row) => row.field.source === field.source && hasPathPrefix(row.field.path, field.path),
   );
-  const children = listChildFields(field);
+  const children = field.children();
   if (children.length > 0 && (nestedRows.length > 0 || children.every(isFieldEmpty)))
     return children.flatMap((child) => buildUnrecognisedFieldRows(child, nestedRows));
   return [
-    buildManualStepRow(
+    Row.manual(
       field,
       'Not converted, because this field or its value is not recognised here. Check its spelling and indentation.',
     ),

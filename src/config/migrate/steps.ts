@@ -3,14 +3,7 @@
 import type { Ms } from '../../base/util/units.ts';
 import { formatDurationInput } from '../text/durations.ts';
 import type { SourceField } from './read/field.ts';
-import {
-  buildChangedBehaviourRow,
-  buildManualStepRow,
-  type ConfigValues,
-  type ConversionRow,
-  mapFieldToConfig,
-  markConversionRowAsRemark,
-} from './row.ts';
+import { type ConfigValues, Row } from './row.ts';
 
 export interface ConvertedStep {
   /** The canary's traffic weight, in percent. */
@@ -38,8 +31,8 @@ export const APPROVAL_BEFORE_JOB_NOTE =
  * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the original
  * tool accepts a weight below one pod's share of the traffic.
  */
-export const buildReplicaSplitRow = (field: SourceField): ConversionRow =>
-  buildChangedBehaviourRow(
+export const buildReplicaSplitRow = (field: SourceField): Row =>
+  Row.changed(
     field,
     'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.',
     { route: 'replicas', allow: ['rounding'] },
@@ -59,12 +52,10 @@ const buildStepsConfig = (steps: readonly ConvertedStep[]): ConfigValues => {
 };
 
 /** If the steps take too long for the default `timeout`, raises it and adds a manual step to the migration report. */
-export const buildTimeoutIncreaseRows = (field: SourceField, totalMs: Ms): readonly ConversionRow[] => {
+export const buildTimeoutIncreaseRows = (field: SourceField, totalMs: Ms): readonly Row[] => {
   if (totalMs <= MAX_STEPS_DURATION_MS) return [];
   const note = `The steps take \`${formatDurationInput(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
-  return [
-    markConversionRowAsRemark(buildManualStepRow(field, note, { timeout: formatDurationInput(totalMs + HOUR_MS) })),
-  ];
+  return [Row.remark(Row.manual(field, note, { timeout: formatDurationInput(totalMs + HOUR_MS) }))];
 };
 
 /**
@@ -75,14 +66,11 @@ export const convertStepsToConfigRows = (
   field: SourceField,
   steps: readonly ConvertedStep[],
   isGated = false,
-): readonly ConversionRow[] => {
+): readonly Row[] => {
   if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
     return [
-      markConversionRowAsRemark(
-        buildChangedBehaviourRow(
-          field,
-          `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`,
-        ),
+      Row.remark(
+        Row.changed(field, `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`),
       ),
       ...convertStepsToConfigRows(field, [
         ...steps,
@@ -91,8 +79,8 @@ export const convertStepsToConfigRows = (
     ];
   if (steps.length === 0)
     return [
-      markConversionRowAsRemark(
-        buildChangedBehaviourRow(
+      Row.remark(
+        Row.changed(
           field,
           'The source has no partial traffic step, so the default `weights` apply, for one minute each.',
           {
@@ -102,10 +90,7 @@ export const convertStepsToConfigRows = (
       ),
     ];
   const totalMs = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
-  return [
-    markConversionRowAsRemark(mapFieldToConfig(field, buildStepsConfig(steps))),
-    ...buildTimeoutIncreaseRows(field, totalMs),
-  ];
+  return [Row.remark(Row.config(field, buildStepsConfig(steps))), ...buildTimeoutIncreaseRows(field, totalMs)];
 };
 
 const SELECTOR_SWITCH_NOTE =
@@ -119,7 +104,7 @@ export const buildSelectorSwitchRows = (
   beforeMs: Ms,
   afterMs: Ms,
   isGated: boolean,
-): readonly ConversionRow[] => {
+): readonly Row[] => {
   const interval = formatDurationInput(beforeMs);
   const keepStable = formatDurationInput(afterMs);
   const steps = isGated
@@ -131,7 +116,7 @@ export const buildSelectorSwitchRows = (
       }
     : { strategy: 'blue-green', interval, 'keep-stable': keepStable };
   return [
-    markConversionRowAsRemark(buildChangedBehaviourRow(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
+    Row.remark(Row.changed(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
     ...buildTimeoutIncreaseRows(field, beforeMs + afterMs),
   ];
 };

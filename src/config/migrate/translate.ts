@@ -10,15 +10,7 @@ import { convertK8sDeployWorkflow } from './k8s-deploy.ts';
 import { convertKruiseRollout } from './kruise.ts';
 import { buildMigrationFiles } from './print/files.ts';
 import { mergeAndValidateConvertedSettings, mergeConversionRowsIntoConfig } from './print/merge-rows.ts';
-import {
-  formatFieldLocation,
-  formatSourceKindAndName,
-  getFieldKey,
-  getRootField,
-  getSpecField,
-  listChildFields,
-  type SourceObject,
-} from './read/field.ts';
+import { formatSourceKindAndName, getRootField, getSpecField, type SourceObject } from './read/field.ts';
 import {
   ARGO_EXPERIMENT_KIND,
   ARGO_ROLLOUT_KIND,
@@ -31,7 +23,7 @@ import {
   WORKFLOW_SOURCE_TYPE,
 } from './read/sources.ts';
 import type { MigrationContext, SourceRelease } from './release.ts';
-import { buildUnrecognisedFieldRows, type ConversionRow } from './row.ts';
+import { buildUnrecognisedFieldRows, type Row } from './row.ts';
 
 export interface MigrationRequest {
   /** The Deployment whose release is converted. Null converts all releases. */
@@ -78,12 +70,12 @@ const convertSourceToReleases = (source: SourceObject, context: MigrationContext
 const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
 
 /** Adds a row to the migration report for each unrecognised field of the release's Kubernetes objects. */
-const withUnrecognisedFieldRows = (rows: readonly ConversionRow[]): readonly ConversionRow[] => [
+const withUnrecognisedFieldRows = (rows: readonly Row[]): readonly Row[] => [
   ...rows,
   ...[...new Set(rows.map(({ field }) => field.source))]
     .filter(({ type }) => type !== WORKFLOW_SOURCE_TYPE)
-    .flatMap((source) => listChildFields(getRootField(source)))
-    .filter((field) => !NON_SETTING_KEYS.includes(getFieldKey(field)))
+    .flatMap((source) => getRootField(source).children())
+    .filter((field) => !NON_SETTING_KEYS.includes(field.key))
     .flatMap((field) => buildUnrecognisedFieldRows(field, rows)),
 ];
 
@@ -126,7 +118,7 @@ const listUnusedSources = (
     const why = usedSources.has(source) ? null : explainUnusedSource(source);
     if (why === null) continue;
     unusedSources.push({
-      place: formatFieldLocation(getRootField(source)),
+      place: getRootField(source).formatLocation(),
       why: `\`${formatSourceKindAndName(source)}\` ${why}`,
     });
   }

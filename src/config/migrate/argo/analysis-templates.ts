@@ -4,29 +4,10 @@ import type { Result } from '../../../base/util/units.ts';
 import { isCredentialName } from '../../text/credentials.ts';
 import { substituteTemplateVariables } from '../metrics/variables.ts';
 import { CANARY_HASH_PLACEHOLDER, STABLE_HASH_PLACEHOLDER } from '../metrics/version-selectors.ts';
-import {
-  getRootField,
-  getSpecField,
-  getSubfield,
-  isFieldSet,
-  isFieldTrue,
-  listFieldItems,
-  parseFiniteNumber,
-  readFieldText,
-  type SourceField,
-  type SourceObject,
-} from '../read/field.ts';
+import { getRootField, getSpecField, parseFiniteNumber, type SourceField, type SourceObject } from '../read/field.ts';
 import { ANALYSIS_TEMPLATE_KIND, CLUSTER_ANALYSIS_TEMPLATE_KIND, findReferencedSource } from '../read/sources.ts';
 import { buildMissingReferenceRow, type MigrationContext } from '../release.ts';
-import {
-  applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildManualStepRow,
-  buildUnsupportedFieldRow,
-  type ConversionRow,
-  type FieldMappings,
-} from '../row.ts';
+import { applyFieldMappings, type FieldMappings, Row } from '../row.ts';
 
 /** A metric of an Argo AnalysisTemplate, together with the Rollout's analysis that runs it. */
 export interface ArgoMetric {
@@ -40,12 +21,12 @@ export interface ArgoMetric {
 }
 
 const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
-  ['args', buildConvertedFieldRow, 'Substituted into the metrics.'],
-  ['dryRun', buildConvertedFieldRow, '`dry-run`'],
-  ['startingStep', buildChangedBehaviourRow, 'Metrics are analysed from the first step.'],
+  ['args', Row.converted, 'Substituted into the metrics.'],
+  ['dryRun', Row.converted, '`dry-run`'],
+  ['startingStep', Row.changed, 'Metrics are analysed from the first step.'],
   [
     'measurementRetention analysisRunMetadata',
-    buildUnsupportedFieldRow,
+    Row.unsupported,
     'There is no AnalysisRun. Measurements appear in the report.',
   ],
 ];
@@ -62,15 +43,15 @@ const resolveRolloutFieldRef = (rollout: SourceObject, path: string): string | n
   const keys = [...path.matchAll(/\[['"]([^'"]+)['"]\]|([^.[\]]+)/g)].map(
     ([, quotedKey, key = '']) => quotedKey ?? parseFiniteNumber(key) ?? key,
   );
-  return readFieldText(getRootField(rollout), ...keys) || null;
+  return getRootField(rollout).text(...keys) || null;
 };
 
 const resolveAnalysisArgument = (argument: SourceField, rollout: SourceObject): string | null => {
-  const hash = readFieldText(argument, 'valueFrom', 'podTemplateHashValue');
+  const hash = argument.text('valueFrom', 'podTemplateHashValue');
   if (hash !== '') return hash === 'Latest' ? CANARY_HASH_PLACEHOLDER : STABLE_HASH_PLACEHOLDER;
-  if (!isFieldSet(getSubfield(argument, 'value')))
-    return resolveRolloutFieldRef(rollout, readFieldText(argument, 'valueFrom', 'fieldRef', 'fieldPath'));
-  return isCredentialName(readFieldText(argument, 'name')) ? null : readFieldText(argument, 'value');
+  if (!argument.isSet('value'))
+    return resolveRolloutFieldRef(rollout, argument.text('valueFrom', 'fieldRef', 'fieldPath'));
+  return isCredentialName(argument.text('name')) ? null : argument.text('value');
 };
 
 /** An argument that the Rollout sets overrides the AnalysisTemplate's argument of the same name. */
@@ -79,11 +60,11 @@ const createArgumentSubstituter = (
   rollout: SourceObject,
 ): ArgoMetric['substituteArguments'] => {
   const args = holders
-    .flatMap((holder) => listFieldItems(getSubfield(holder, 'args')))
-    .filter((arg) => isFieldSet(getSubfield(arg, 'value')) || isFieldSet(getSubfield(arg, 'valueFrom')));
+    .flatMap((holder) => holder.items('args'))
+    .filter((arg) => arg.isSet('value') || arg.isSet('valueFrom'));
   return (field) =>
-    substituteTemplateVariables(readFieldText(field), (name) => {
-      const argument = args.find((arg) => `args.${readFieldText(arg, 'name')}` === name);
+    substituteTemplateVariables(field.text(), (name) => {
+      const argument = args.find((arg) => `args.${arg.text('name')}` === name);
       return argument === undefined ? null : resolveAnalysisArgument(argument, rollout);
     });
 };
@@ -114,36 +95,36 @@ const matchesMetricNamePattern = (pattern: string, name: string): boolean =>
 
 /** Older versions of Argo Rollouts have a single `templateName` directly in the analysis. */
 const listTemplateReferences = (holder: SourceField): readonly SourceField[] =>
-  isFieldSet(getSubfield(holder, 'templateName')) ? [holder] : listFieldItems(getSubfield(holder, 'templates'));
+  holder.isSet('templateName') ? [holder] : holder.items('templates');
 
 /** Collects the metrics of all AnalysisTemplates that an analysis refers to, including nested templates. */
 export const collectAnalysisMetrics = (
   analysis: SourceField,
   { sources }: MigrationContext,
-): { readonly metrics: readonly ArgoMetric[]; readonly rows: readonly ConversionRow[] } => {
+): { readonly metrics: readonly ArgoMetric[]; readonly rows: readonly Row[] } => {
   const holders = [analysis];
-  const rows: ConversionRow[] = [];
+  const rows: Row[] = [];
   for (const holder of holders) {
     for (const reference of listTemplateReferences(holder)) {
-      const isClusterScoped = isFieldTrue(reference, 'clusterScope');
+      const isClusterScoped = reference.isTrue('clusterScope');
       const kind = isClusterScoped ? CLUSTER_ANALYSIS_TEMPLATE_KIND : ANALYSIS_TEMPLATE_KIND;
       const namespace = isClusterScoped ? null : analysis.source.namespace;
-      const name = readFieldText(reference, 'templateName');
+      const name = reference.text('templateName');
       const template = findReferencedSource(sources, analysis.source, kind, name, namespace);
       if (template === null) {
         rows.push(buildMissingReferenceRow(reference, kind.kind, name));
         continue;
       }
-      rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedFieldRow, '`metrics`']]));
+      rows.push(...applyFieldMappings(reference, [['templateName clusterScope', Row.converted, '`metrics`']]));
       // The outer loop also visits the added template, because it may refer to further templates.
       if (!holders.some(({ source }) => source === template)) holders.push(getSpecField(template));
     }
   }
   const substituteArguments = createArgumentSubstituter(holders, analysis.source);
-  const dryRunEntries = holders.flatMap((holder) => listFieldItems(getSubfield(holder, 'dryRun')));
-  const metrics = holders.slice(1).flatMap((holder) => listFieldItems(getSubfield(holder, 'metrics')));
+  const dryRunEntries = holders.flatMap((holder) => holder.items('dryRun'));
+  const metrics = holders.slice(1).flatMap((holder) => holder.items('metrics'));
   const matchesMetric = (dryRunEntry: SourceField, metric: SourceField): boolean =>
-    matchesMetricNamePattern(readFieldText(dryRunEntry, 'metricName'), readFieldText(metric, 'name'));
+    matchesMetricNamePattern(dryRunEntry.text('metricName'), metric.text('name'));
   const unmatchedEntries = dryRunEntries.filter(
     (dryRunEntry) => !metrics.some((metric) => matchesMetric(dryRunEntry, metric)),
   );
@@ -158,9 +139,9 @@ export const collectAnalysisMetrics = (
       ...rows,
       ...holders.flatMap((holder) => applyFieldMappings(holder, ANALYSIS_FIELD_MAPPINGS)),
       ...unmatchedEntries.map((dryRunEntry) =>
-        buildManualStepRow(
+        Row.manual(
           dryRunEntry,
-          `${isSimpleRegex(readFieldText(dryRunEntry, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`,
+          `${isSimpleRegex(dryRunEntry.text('metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`,
         ),
       ),
     ],
@@ -172,6 +153,6 @@ export const collectAnalysisMetrics = (
  * field is missing or uses an unknown argument.
  */
 export const readMetricSetting = ({ metric, substituteArguments }: ArgoMetric, ...path: readonly string[]): string => {
-  const text = substituteArguments(getSubfield(metric, ...path));
+  const text = substituteArguments(metric.get(...path));
   return text.ok ? text.value : '';
 };

@@ -4,25 +4,9 @@
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { formatDurationInput } from '../../text/durations.ts';
-import {
-  getFieldKey,
-  getSpecField,
-  getSubfield,
-  listFieldItems,
-  parseDurationOrSeconds,
-  parseFiniteNumber,
-  readFieldNumber,
-  type SourceField,
-} from '../read/field.ts';
+import { getSpecField, parseDurationOrSeconds, parseFiniteNumber, type SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
-import {
-  applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildManualStepRow,
-  type ConfigValues,
-  type ConversionRow,
-  markConversionRowAsRemark,
-} from '../row.ts';
+import { applyFieldMappings, type ConfigValues, Row } from '../row.ts';
 import { ONE_MINUTE_MS } from '../steps.ts';
 import { type ArgoMetric, collectAnalysisMetrics, readMetricSetting } from './analysis-templates.ts';
 
@@ -43,32 +27,28 @@ export const computeAnalysisDuration = (analysis: SourceField, context: Migratio
   );
 
 const isBackgroundAnalysis = (analysis: SourceField): boolean =>
-  getFieldKey(analysis) === 'analysis' && !analysis.path.includes('steps');
+  analysis.key === 'analysis' && !analysis.path.includes('steps');
 
 /** True if Argo Rollouts starts this analysis only after the canary has already served traffic at an earlier weight. */
 export const doesAnalysisStartAfterFirstWeight = (analysis: SourceField): boolean => {
-  if (getFieldKey(analysis) !== 'analysis') return false;
-  const index = isBackgroundAnalysis(analysis)
-    ? (readFieldNumber(analysis, 'startingStep') ?? 0)
-    : Number(analysis.path.at(-2));
-  const stepsUpToAnalysis = listFieldItems(
-    getSubfield(getSpecField(analysis.source), 'strategy', 'canary', 'steps'),
-  ).slice(0, index + 1);
+  if (analysis.key !== 'analysis') return false;
+  const index = isBackgroundAnalysis(analysis) ? (analysis.number('startingStep') ?? 0) : Number(analysis.path.at(-2));
+  const stepsUpToAnalysis = getSpecField(analysis.source)
+    .items('strategy', 'canary', 'steps')
+    .slice(0, index + 1);
   const firstUseIndex = stepsUpToAnalysis.findIndex(
-    (step) => toCanonicalJson(getSubfield(step, 'analysis').value ?? null) === toCanonicalJson(analysis.value),
+    (step) => toCanonicalJson(step.get('analysis').value ?? null) === toCanonicalJson(analysis.value),
   );
   const weights = stepsUpToAnalysis
     .slice(0, firstUseIndex < 0 ? undefined : firstUseIndex)
-    .map((step) => readFieldNumber(step, 'setWeight') || null);
+    .map((step) => step.number('setWeight') || null);
   return new Set(weights.filter((weight) => weight !== null)).size > 1;
 };
 
-export const buildDelayedAnalysisWarnings = (analysis: SourceField): readonly ConversionRow[] => {
+export const buildDelayedAnalysisWarnings = (analysis: SourceField): readonly Row[] => {
   const text =
     'Argo applied these thresholds only from a later step. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set `ignore-first`, or add `dry-run: true` to the metric.';
-  return doesAnalysisStartAfterFirstWeight(analysis)
-    ? [markConversionRowAsRemark(buildManualStepRow(analysis, text))]
-    : [];
+  return doesAnalysisStartAfterFirstWeight(analysis) ? [Row.remark(Row.manual(analysis, text))] : [];
 };
 
 const HOUR_MS = 60 * ONE_MINUTE_MS;
@@ -108,7 +88,5 @@ export const buildMetricTimingConfig = (argoMetric: ArgoMetric): ConfigValues =>
   };
 };
 
-export const buildFailureLimitRows = (argoMetric: ArgoMetric): readonly ConversionRow[] =>
-  applyFieldMappings(argoMetric.metric, [
-    ['failureLimit', buildChangedBehaviourRow, convertFailureLimit(argoMetric).note],
-  ]);
+export const buildFailureLimitRows = (argoMetric: ArgoMetric): readonly Row[] =>
+  applyFieldMappings(argoMetric.metric, [['failureLimit', Row.changed, convertFailureLimit(argoMetric).note]]);

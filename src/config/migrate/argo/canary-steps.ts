@@ -1,26 +1,9 @@
 // Converts the steps of a Rollout's canary strategy.
 
 import { convertHeaderMatcherToMatchInput, readHeaderMatcher, SINGLE_COHORT_NOTE } from '../header-match.ts';
-import {
-  getFieldKey,
-  getSubfield,
-  isFieldSet,
-  listChildFields,
-  listFieldItems,
-  readFieldDuration,
-  readFieldNumber,
-  readFieldText,
-  type SourceField,
-} from '../read/field.ts';
+import type { SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
-import {
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildManualStepRow,
-  buildUnsupportedFieldRow,
-  type ConversionRow,
-  markConversionRowAsRemark,
-} from '../row.ts';
+import { Row } from '../row.ts';
 import {
   APPROVAL_BEFORE_JOB_NOTE,
   APPROVAL_STEP_NOTE,
@@ -39,8 +22,7 @@ interface WeightStage extends ConvertedStep {
 
 const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
 
-const isIndefinitePause = (hold: SourceField): boolean =>
-  getFieldKey(hold) === 'pause' && !isFieldSet(getSubfield(hold, 'duration'));
+const isIndefinitePause = (hold: SourceField): boolean => hold.key === 'pause' && !hold.isSet('duration');
 
 const groupStepsByWeight = (
   parts: readonly SourceField[],
@@ -50,16 +32,14 @@ const groupStepsByWeight = (
   const stages: WeightStage[] = [];
   let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
   for (const part of parts) {
-    const setWeight = getFieldKey(part) === 'setWeight' ? readFieldNumber(part) : null;
+    const setWeight = part.key === 'setWeight' ? part.number() : null;
     const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
     if (weight !== stage.weight) {
       stages.push(stage);
       stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
-    } else if (HOLDING_STEP_TYPES.includes(getFieldKey(part)) && isFieldSet(part)) {
+    } else if (HOLDING_STEP_TYPES.includes(part.key) && part.isSet()) {
       const durationMs =
-        getFieldKey(part) === 'analysis'
-          ? computeAnalysisDuration(part, context)
-          : (readFieldDuration(part, 'duration') ?? 0);
+        part.key === 'analysis' ? computeAnalysisDuration(part, context) : (part.duration('duration') ?? 0);
       const approval = stage.approval || isIndefinitePause(part);
       stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, holds: [...stage.holds, part] };
     }
@@ -67,54 +47,46 @@ const groupStepsByWeight = (
   return [...stages, stage];
 };
 
-const convertPauseStep = (pause: SourceField, isFirst: boolean, isKept: boolean): readonly ConversionRow[] => {
+const convertPauseStep = (pause: SourceField, isFirst: boolean, isKept: boolean): readonly Row[] => {
   if (isIndefinitePause(pause)) {
-    if (isKept) return [markConversionRowAsRemark(buildChangedBehaviourRow(pause, APPROVAL_STEP_NOTE))];
+    if (isKept) return [Row.remark(Row.changed(pause, APPROVAL_STEP_NOTE))];
     const advice = isFirst
       ? APPROVAL_BEFORE_JOB_NOTE
       : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
-    return [markConversionRowAsRemark(buildManualStepRow(pause, advice))];
+    return [Row.remark(Row.manual(pause, advice))];
   }
-  const duration = getSubfield(pause, 'duration');
-  if (readFieldDuration(duration) === null) return [];
-  if (isKept) return [buildConvertedFieldRow(duration, '`interval`')];
-  return [buildUnsupportedFieldRow(duration, 'The weight that this pause applied to has no step.')];
+  const duration = pause.get('duration');
+  if (duration.duration() === null) return [];
+  if (isKept) return [Row.converted(duration, '`interval`')];
+  return [Row.unsupported(duration, 'The weight that this pause applied to has no step.')];
 };
 
-const convertHeaderRouteStep = (part: SourceField, router: string): ConversionRow => {
-  const [match, ...otherMatches] = listFieldItems(getSubfield(part, 'match'));
-  if (match === undefined) return buildChangedBehaviourRow(part, 'A preview lasts until the rollout ends.');
+const convertHeaderRouteStep = (part: SourceField, router: string): Row => {
+  const [match, ...otherMatches] = part.items('match');
+  if (match === undefined) return Row.changed(part, 'A preview lasts until the rollout ends.');
   const preview =
     otherMatches.length > 0
       ? null
-      : convertHeaderMatcherToMatchInput(
-          readFieldText(match, 'headerName'),
-          readHeaderMatcher(getSubfield(match, 'headerValue')),
-          router,
-        );
-  if (preview === null) return buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
+      : convertHeaderMatcherToMatchInput(match.text('headerName'), readHeaderMatcher(match.get('headerValue')), router);
+  if (preview === null) return Row.manual(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
   const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
-  return buildChangedBehaviourRow(part, text, { preview });
+  return Row.changed(part, text, { preview });
 };
 
-const convertStepOtherThanWeightOrPause = (part: SourceField, router: string): readonly ConversionRow[] => {
-  if (!isFieldSet(part))
+const convertStepOtherThanWeightOrPause = (part: SourceField, router: string): readonly Row[] => {
+  if (!part.isSet())
     return [
-      buildManualStepRow(
+      Row.manual(
         part,
         'This step is empty and had no effect. If the following lines belong to it, indent them further.',
       ),
     ];
-  switch (getFieldKey(part)) {
+  switch (part.key) {
     case 'analysis':
-      return [
-        markConversionRowAsRemark(
-          buildChangedBehaviourRow(part, 'Its metrics are analysed in every step, not only this one.'),
-        ),
-      ];
+      return [Row.remark(Row.changed(part, 'Its metrics are analysed in every step, not only this one.'))];
     case 'experiment':
       return [
-        buildUnsupportedFieldRow(
+        Row.unsupported(
           part,
           'Experiments and their analyses are not converted. Every step compares the canary with stable instead.',
         ),
@@ -123,35 +95,28 @@ const convertStepOtherThanWeightOrPause = (part: SourceField, router: string): r
       return [convertHeaderRouteStep(part, router)];
     case 'setMirrorRoute':
       return [
-        buildManualStepRow(
+        Row.manual(
           part,
           'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.',
         ),
       ];
     case 'plugin':
       return [
-        buildManualStepRow(
-          part,
-          'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.',
-        ),
+        Row.manual(part, 'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.'),
       ];
     default:
       return [];
   }
 };
 
-export const convertArgoCanarySteps = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
-  const parts = listFieldItems(getSubfield(canary, 'steps')).flatMap(listChildFields);
-  const router = ['apisix', 'alb'].find((name) => isFieldSet(getSubfield(canary, 'trafficRouting', name))) ?? '';
+export const convertArgoCanarySteps = (canary: SourceField, context: MigrationContext): readonly Row[] => {
+  const parts = canary.items('steps').flatMap((field) => field.children());
+  const router = ['apisix', 'alb'].find((name) => canary.isSet('trafficRouting', name)) ?? '';
   const rows = parts.flatMap((part) => convertStepOtherThanWeightOrPause(part, router));
-  const stages = groupStepsByWeight(
-    parts,
-    readFieldNumber(canary, 'trafficRouting', 'maxTrafficWeight') || 100,
-    context,
-  );
+  const stages = groupStepsByWeight(parts, canary.number('trafficRouting', 'maxTrafficWeight') || 100, context);
   const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
   const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
-  const splitsByReplicas = !isFieldSet(getSubfield(canary, 'trafficRouting'));
+  const splitsByReplicas = !canary.isSet('trafficRouting');
   const steps: ConvertedStep[] = [];
   for (const stage of stages) {
     const { field, weight, holds } = stage;
@@ -169,19 +134,18 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
       if (previousStep !== undefined) steps.push({ ...previousStep, approval: true });
     }
     if (field !== null && isSkipped && weight < 100)
-      rows.push(buildChangedBehaviourRow(field, 'Not converted, because no pause or analysis holds this weight.'));
-    if (field !== null && !isSkipped && weightProblem !== null)
-      rows.push(buildUnsupportedFieldRow(field, weightProblem));
+      rows.push(Row.changed(field, 'Not converted, because no pause or analysis holds this weight.'));
+    if (field !== null && !isSkipped && weightProblem !== null) rows.push(Row.unsupported(field, weightProblem));
     rows.push(
       ...holds
-        .filter((hold) => getFieldKey(hold) === 'pause')
+        .filter((hold) => hold.key === 'pause')
         .flatMap((pause) => convertPauseStep(pause, steps.length === 0, isKept)),
     );
   }
-  const weights = parts.filter((part) => getFieldKey(part) === 'setWeight' && readFieldNumber(part) !== null);
+  const weights = parts.filter((part) => part.key === 'setWeight' && part.number() !== null);
   return [
     ...rows,
-    ...weights.map((part) => buildConvertedFieldRow(part, 'The weights.')),
-    ...convertStepsToConfigRows(getSubfield(canary, 'steps'), steps),
+    ...weights.map((part) => Row.converted(part, 'The weights.')),
+    ...convertStepsToConfigRows(canary.get('steps'), steps),
   ];
 };

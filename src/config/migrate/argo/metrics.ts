@@ -13,23 +13,8 @@ import {
   withFallbackMetricsPreset,
 } from '../metrics/threshold-metric.ts';
 import { convertVendorMetric, explainUnsupportedProvider } from '../metrics/vendors.ts';
-import {
-  getFieldKey,
-  getSubfield,
-  isFieldSet,
-  listChildFields,
-  readFieldText,
-  type SourceField,
-} from '../read/field.ts';
-import {
-  applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildManualStepRow,
-  buildUnsupportedFieldRow,
-  type ConversionRow,
-  type FieldMappings,
-} from '../row.ts';
+import { SourceField } from '../read/field.ts';
+import { applyFieldMappings, type FieldMappings, Row } from '../row.ts';
 import { type ArgoMetric, collectAnalysisMetrics, readMetricSetting } from './analysis-templates.ts';
 import {
   buildDelayedAnalysisWarnings,
@@ -42,22 +27,22 @@ import { convertArgoWebMetric } from './web-metric.ts';
 
 // The metric fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const METRIC_FIELD_MAPPINGS: FieldMappings = [
-  ['name', buildConvertedFieldRow, '`metrics`'],
-  ['interval', buildConvertedFieldRow, '`every` for a `query`. Counters are read continuously.'],
-  ['count', buildChangedBehaviourRow, 'The metric is measured for the whole rollout, not a fixed number of times.'],
+  ['name', Row.converted, '`metrics`'],
+  ['interval', Row.converted, '`every` for a `query`. Counters are read continuously.'],
+  ['count', Row.changed, 'The metric is measured for the whole rollout, not a fixed number of times.'],
   [
     'initialDelay',
-    buildChangedBehaviourRow,
+    Row.changed,
     "The metric is analysed from the canary's first requests. Set `ignore-first` if pods need to warm up.",
   ],
   [
     'consecutiveErrorLimit',
-    buildChangedBehaviourRow,
+    Row.changed,
     'Provider errors hold the step, and trigger a rollback after `no-data-timeout` (default 5m).',
   ],
   [
     'inconclusiveLimit consecutiveSuccessLimit',
-    buildUnsupportedFieldRow,
+    Row.unsupported,
     'A measurement either passes or fails, and a step ends after its interval.',
   ],
 ];
@@ -67,13 +52,13 @@ const METRIC_FIELD_MAPPINGS: FieldMappings = [
  * after a success.
  */
 const getSuccessOrFailureConditionField = (metric: SourceField): SourceField =>
-  getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
+  metric.get(metric.text('successCondition') === '' ? 'failureCondition' : 'successCondition');
 
 const mergeMetricConditions = ({ metric, substituteArguments }: ArgoMetric): Result<MetricCondition, string> => {
   const conditions: Result<MetricCondition, string>[] = [];
   for (const key of ['successCondition', 'failureCondition']) {
-    if (readFieldText(metric, key) === '') continue;
-    const text = substituteArguments(getSubfield(metric, key));
+    if (metric.text(key) === '') continue;
+    const text = substituteArguments(metric.get(key));
     conditions.push(text.ok ? parseArgoCondition(text.value, key === 'failureCondition') : text);
   }
   const [first] = conditions;
@@ -92,23 +77,18 @@ const mergeMetricConditions = ({ metric, substituteArguments }: ArgoMetric): Res
   return ok({ ...first.value, limits });
 };
 
-const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCondition): readonly ConversionRow[] => {
+const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCondition): readonly Row[] => {
   const field = getSuccessOrFailureConditionField(metric);
-  const rows: ConversionRow[] = [];
+  const rows: Row[] = [];
   if (isGuarded) {
-    rows.push(
-      buildChangedBehaviourRow(
-        field,
-        'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.',
-      ),
-    );
+    rows.push(Row.changed(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'));
   } else {
-    rows.push(buildConvertedFieldRow(field, 'The threshold.'));
+    rows.push(Row.converted(field, 'The threshold.'));
   }
-  if (getFieldKey(field) === 'successCondition') {
+  if (field.key === 'successCondition') {
     const bothConditionsNote =
       'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
-    rows.push(...applyFieldMappings(metric, [['failureCondition', buildChangedBehaviourRow, bothConditionsNote]]));
+    rows.push(...applyFieldMappings(metric, [['failureCondition', Row.changed, bothConditionsNote]]));
   }
   return rows;
 };
@@ -117,39 +97,39 @@ const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCond
  * The Argo Rollouts controller writes an empty `sigv4: {}` even if it is not configured, so an empty object counts as
  * unset.
  */
-const hasChildFields = (field: SourceField): boolean => listChildFields(field).length > 0;
+const hasChildFields = (field: SourceField): boolean => field.children().length > 0;
 
-const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMetric): readonly ConversionRow[] => {
+const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMetric): readonly Row[] => {
   const address = readMetricSetting(argoMetric, 'provider', 'prometheus', 'address');
-  const rows = [convertPrometheusAddress(getSubfield(provider, 'address'), address)];
-  const authentication = getSubfield(provider, 'authentication');
-  for (const field of [getSubfield(provider, 'headers'), getSubfield(authentication, 'basicAuth')]) {
+  const rows = [convertPrometheusAddress(provider.get('address'), address)];
+  const authentication = provider.get('authentication');
+  for (const field of [provider.get('headers'), authentication.get('basicAuth')]) {
     if (hasChildFields(field)) rows.push(buildPrometheusHeadersRow(field));
   }
-  const oauth2 = getSubfield(authentication, 'oauth2');
+  const oauth2 = authentication.get('oauth2');
   if (hasChildFields(oauth2)) {
-    rows.push(buildManualStepRow(oauth2, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'));
+    rows.push(Row.manual(oauth2, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'));
   }
-  const sigv4 = getSubfield(authentication, 'sigv4');
+  const sigv4 = authentication.get('sigv4');
   if (hasChildFields(sigv4)) {
     const text =
       'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.';
-    rows.push({ ...buildManualStepRow(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
+    rows.push({ ...Row.manual(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
   }
   rows.push(
     ...applyFieldMappings(provider, [
-      ['timeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
-      ['rangeQuery', buildChangedBehaviourRow, 'The action polls instant queries instead of running a range query.'],
+      ['timeout', Row.unsupported, 'The request timeout is not configurable.'],
+      ['rangeQuery', Row.changed, 'The action polls instant queries instead of running a range query.'],
     ]),
-    ...convertSkipTlsVerification(getSubfield(provider, 'insecure')),
+    ...convertSkipTlsVerification(provider.get('insecure')),
   );
   return rows;
 };
 
 const VENDOR_FIELD_MAPPINGS: FieldMappings = [
-  ['query queries formula apiVersion address profile secretRef', buildConvertedFieldRow, '`store`'],
-  ['interval aggregator', buildChangedBehaviourRow, 'There is one measurement per minute.'],
-  ['timeout requestTimeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
+  ['query queries formula apiVersion address profile secretRef', Row.converted, '`store`'],
+  ['interval aggregator', Row.changed, 'There is one measurement per minute.'],
+  ['timeout requestTimeout', Row.unsupported, 'The request timeout is not configurable.'],
 ];
 
 /**
@@ -157,16 +137,11 @@ const VENDOR_FIELD_MAPPINGS: FieldMappings = [
  * formula.
  */
 const resolveProviderQuery = (provider: SourceField): SourceField => {
-  const queries = getSubfield(provider, 'queries');
-  const [first] = listChildFields(queries);
-  if (first === undefined) return getSubfield(provider, 'query');
-  return {
-    ...queries,
-    value: (readFieldText(provider, 'formula') || getFieldKey(first)).replace(
-      /\w+/g,
-      (name) => readFieldText(queries, name) || name,
-    ),
-  };
+  const queries = provider.get('queries');
+  const [first] = queries.children();
+  if (first === undefined) return provider.get('query');
+  const query = (provider.text('formula') || first.key).replace(/\w+/g, (name) => queries.text(name) || name);
+  return new SourceField(queries.source, queries.path, query);
 };
 
 const convertMetricByProvider = (
@@ -175,7 +150,7 @@ const convertMetricByProvider = (
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
   const { metric, substituteArguments, isDryRun } = argoMetric;
-  const type = getFieldKey(provider);
+  const type = provider.key;
   const condition = mergeMetricConditions(argoMetric);
   if (type === 'web') return convertArgoWebMetric(argoMetric, condition, conversionContext);
   const unsupportedReason = type === 'prometheus' ? null : explainUnsupportedProvider(type);
@@ -187,7 +162,7 @@ const convertMetricByProvider = (
 
   const thresholdMetric: ThresholdMetric = {
     ...condition.value,
-    name: readFieldText(metric, 'name'),
+    name: metric.text('name'),
     field,
     query: query.value,
     timingConfig: buildMetricTimingConfig(argoMetric),
@@ -209,13 +184,13 @@ const convertMetricByProvider = (
 const convertAnalysisTemplateMetric = (
   argoMetric: ArgoMetric,
   conversionContext: MetricConversionContext,
-): readonly ConversionRow[] => {
+): readonly Row[] => {
   const { metric } = argoMetric;
-  const name = readFieldText(metric, 'name');
-  const provider = listChildFields(getSubfield(metric, 'provider')).find(isFieldSet);
+  const name = metric.text('name');
+  const provider = metric.children('provider').find((field) => field.isSet());
   if (provider === undefined) return [buildSkippedMetricRow(metric, name, 'it has no `provider`')];
 
-  const rows: ConversionRow[] = [];
+  const rows: Row[] = [];
   const conversion = convertMetricByProvider(argoMetric, provider, conversionContext);
   if (conversion.ok) {
     rows.push(
@@ -226,7 +201,7 @@ const convertAnalysisTemplateMetric = (
   } else {
     rows.push(buildSkippedMetricRow(metric, name, conversion.problem));
   }
-  if (getFieldKey(provider) === 'prometheus') rows.push(...convertArgoPrometheusProvider(provider, argoMetric));
+  if (provider.key === 'prometheus') rows.push(...convertArgoPrometheusProvider(provider, argoMetric));
   return rows;
 };
 
@@ -238,8 +213,8 @@ export const convertArgoAnalyses = (
   analyses: readonly SourceField[],
   experiments: readonly SourceField[],
   conversionContext: MetricConversionContext,
-): readonly ConversionRow[] => {
-  const rows: ConversionRow[] = [];
+): readonly Row[] => {
+  const rows: Row[] = [];
   for (const analysis of analyses) {
     const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
     const metricRows = collected.metrics.flatMap((argoMetric) =>

@@ -1,25 +1,6 @@
 // Converts a Rollout's `trafficRouting` to the `route` input.
-import {
-  getFieldKey,
-  getOwnProperty,
-  getSubfield,
-  isFieldSet,
-  listChildFields,
-  listFieldItems,
-  readFieldText,
-  type SourceField,
-} from '../read/field.ts';
-import {
-  applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildManualStepRow,
-  buildUnsupportedFieldRow,
-  type ConversionRow,
-  type FieldMappings,
-  mapFieldToConfig,
-  markConversionRowAsRemark,
-} from '../row.ts';
+import { getOwnProperty, type SourceField } from '../read/field.ts';
+import { applyFieldMappings, type FieldMappings, Row } from '../row.ts';
 import { buildReplicaSplitRow } from '../steps.ts';
 
 type RouteKindsByField = Readonly<Record<string, string>>;
@@ -59,37 +40,33 @@ const ROUTE_DISCOVERY_NOTE =
 const OTHER_NAMESPACE_NOTE = "The route must be in the Deployment's namespace.";
 
 const ROUTE_FIELD_MAPPINGS: FieldMappings = [
-  ['routes rules', buildChangedBehaviourRow, 'Every rule that points to the Service is split, not only these.'],
-  ['tlsRoutes tcpRoutes', buildUnsupportedFieldRow, 'Only the `http` rules of a VirtualService are split.'],
-  ['useHeaderRoutes', buildConvertedFieldRow, 'A preview is created for each route.'],
+  ['routes rules', Row.changed, 'Every rule that points to the Service is split, not only these.'],
+  ['tlsRoutes tcpRoutes', Row.unsupported, 'Only the `http` rules of a VirtualService are split.'],
+  ['useHeaderRoutes', Row.converted, 'A preview is created for each route.'],
 ];
 
 const ROUTER_FIELD_MAPPINGS: FieldMappings = [
   [
     'destinationRule',
-    buildChangedBehaviourRow,
+    Row.changed,
     'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
   ],
-  ['servicePort rootService', buildConvertedFieldRow, 'Read from the route.'],
-  ['annotationPrefix', buildUnsupportedFieldRow, 'The annotation prefix is not configurable.'],
-  [
-    'stickinessConfig',
-    buildUnsupportedFieldRow,
-    '`sticky` does not support ALB. Each request is routed independently.',
-  ],
+  ['servicePort rootService', Row.converted, 'Read from the route.'],
+  ['annotationPrefix', Row.unsupported, 'The annotation prefix is not configurable.'],
+  ['stickinessConfig', Row.unsupported, '`sticky` does not support ALB. Each request is routed independently.'],
   [
     'additionalIngressAnnotations canaryIngressAnnotations',
-    buildManualStepRow,
+    Row.manual,
     'Custom annotations on the canary Ingress are not supported. Use `preview` to route testers by header or cookie.',
   ],
-  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', buildManualStepRow, ROUTE_DISCOVERY_NOTE],
+  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', Row.manual, ROUTE_DISCOVERY_NOTE],
 ];
 
-const convertRouteNamespace = (holder: SourceField): readonly ConversionRow[] => {
-  const namespace = getSubfield(holder, 'namespace');
-  if (!isFieldSet(namespace)) return [];
-  if (readFieldText(namespace) === holder.source.namespace) return [buildConvertedFieldRow(namespace, '`namespace`')];
-  return [buildManualStepRow(namespace, OTHER_NAMESPACE_NOTE)];
+const convertRouteNamespace = (holder: SourceField): readonly Row[] => {
+  const namespace = holder.get('namespace');
+  if (!namespace.isSet()) return [];
+  if (namespace.text() === holder.source.namespace) return [Row.converted(namespace, '`namespace`')];
+  return [Row.manual(namespace, OTHER_NAMESPACE_NOTE)];
 };
 
 /**
@@ -103,52 +80,49 @@ const parseVirtualServiceReference = (text: string): readonly string[] => {
 };
 
 /** A route reference is either a plain name or an object with a `name` field. */
-const convertRouteReference = (route: SourceField, kind: string): readonly ConversionRow[] => {
-  const field = isFieldSet(getSubfield(route, 'name')) ? getSubfield(route, 'name') : route;
+const convertRouteReference = (route: SourceField, kind: string): readonly Row[] => {
+  const field = route.isSet('name') ? route.get('name') : route;
   const [name = '', namespace = null] =
-    kind === 'virtualservice' ? parseVirtualServiceReference(readFieldText(field)) : [readFieldText(field)];
+    kind === 'virtualservice' ? parseVirtualServiceReference(field.text()) : [field.text()];
   if (name === '') return [];
   const config = { route: [`${kind}/${name}`] };
   const isSameNamespace = namespace === null || namespace === route.source.namespace;
   return [
-    isSameNamespace ? mapFieldToConfig(field, config) : buildManualStepRow(field, OTHER_NAMESPACE_NOTE, config),
+    isSameNamespace ? Row.config(field, config) : Row.manual(field, OTHER_NAMESPACE_NOTE, config),
     ...applyFieldMappings(route, ROUTE_FIELD_MAPPINGS),
     ...convertRouteNamespace(route),
   ];
 };
 
-const convertRouterSettings = (router: SourceField, kinds: RouteKindsByField): readonly ConversionRow[] => {
-  const routeRows: ConversionRow[] = [];
+const convertRouterSettings = (router: SourceField, kinds: RouteKindsByField): readonly Row[] => {
+  const routeRows: Row[] = [];
   for (const [key, kind] of Object.entries(kinds)) {
-    const field = getSubfield(router, key);
-    const references = Array.isArray(field.value) ? listFieldItems(field) : [field];
+    const field = router.get(key);
+    const references = Array.isArray(field.value) ? field.items() : [field];
     for (const reference of references) routeRows.push(...convertRouteReference(reference, kind));
   }
   const settingRows = [...applyFieldMappings(router, ROUTER_FIELD_MAPPINGS), ...convertRouteNamespace(router)];
   if (routeRows.length > 0) return [...routeRows, ...settingRows];
-  if (getFieldKey(router) === 'smi')
-    return [
-      markConversionRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
-      ...settingRows,
-    ];
-  return [buildManualStepRow(router, ROUTE_DISCOVERY_NOTE)];
+  if (router.key === 'smi')
+    return [Row.remark(Row.config(router, { route: [`trafficsplit/${router.source.name}`] })), ...settingRows];
+  return [Row.manual(router, ROUTE_DISCOVERY_NOTE)];
 };
 
-export const convertArgoTrafficRouting = (routing: SourceField): readonly ConversionRow[] => {
-  if (!isFieldSet(routing)) return [buildReplicaSplitRow(routing)];
-  const rows: ConversionRow[] = [];
-  for (const router of listChildFields(routing)) {
-    const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, getFieldKey(router));
+export const convertArgoTrafficRouting = (routing: SourceField): readonly Row[] => {
+  if (!routing.isSet()) return [buildReplicaSplitRow(routing)];
+  const rows: Row[] = [];
+  for (const router of routing.children()) {
+    const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, router.key);
     if (kinds !== undefined) rows.push(...convertRouterSettings(router, kinds));
   }
-  for (const plugin of listChildFields(getSubfield(routing, 'plugins'))) {
+  for (const plugin of routing.children('plugins')) {
     rows.push(...convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS));
   }
   rows.push(
     ...applyFieldMappings(routing, [
-      ['appMesh', buildManualStepRow, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
-      ['managedRoutes', buildConvertedFieldRow, 'Preview rules are created and removed automatically.'],
-      ['maxTrafficWeight', buildConvertedFieldRow, 'The weights, as percentages.'],
+      ['appMesh', Row.manual, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
+      ['managedRoutes', Row.converted, 'Preview rules are created and removed automatically.'],
+      ['maxTrafficWeight', Row.converted, 'The weights, as percentages.'],
     ]),
   );
   return rows;

@@ -7,23 +7,16 @@ import {
   validateConvertedMetric,
 } from '../metrics/threshold-metric.ts';
 import type { CanaryIdentifiers } from '../metrics/version-selectors.ts';
-import { getSubfield, listChildFields, readFieldText, type SourceField } from '../read/field.ts';
-import {
-  applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildUnsupportedFieldRow,
-  type ConfigValues,
-  type FieldMappings,
-} from '../row.ts';
+import type { SourceField } from '../read/field.ts';
+import { applyFieldMappings, type ConfigValues, type FieldMappings, Row } from '../row.ts';
 import { type ArgoMetric, readMetricSetting } from './analysis-templates.ts';
 import { buildMetricTimingConfig } from './analysis-timing.ts';
 import type { MetricCondition } from './condition.ts';
 
 const WEB_FIELD_MAPPINGS: FieldMappings = [
-  ['method jsonPath', buildConvertedFieldRow, '`query`'],
-  ['timeoutSeconds', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
-  ['insecure', buildUnsupportedFieldRow, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
+  ['method jsonPath', Row.converted, '`query`'],
+  ['timeoutSeconds', Row.unsupported, 'The request timeout is not configurable.'],
+  ['insecure', Row.unsupported, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
 ];
 
 const SERVICE_URL_PATTERN =
@@ -34,7 +27,7 @@ const SERVICE_URL_PATTERN =
 const EQUALITY_CONDITION_PATTERN = /^result((?:\.\w+)*)(?: *== *(?:true|["']([\w -]+)["']))?$/;
 
 const hasNonEmptyValue = (field: SourceField): boolean =>
-  readFieldText(field) !== '' || listChildFields(field).some(hasNonEmptyValue);
+  field.text() !== '' || field.children().some(hasNonEmptyValue);
 
 /**
  * Converts the URL of an Argo Rollouts `web` metric to one that works for both canary and stable, or returns null.
@@ -80,21 +73,21 @@ export const convertArgoWebMetric = (
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
   const { metric } = argoMetric;
-  const web = getSubfield(metric, 'provider', 'web');
-  if (!['', 'GET'].includes(readFieldText(web, 'method'))) return problem('`url` metrics only support GET');
-  if (['headers', 'authentication'].some((key) => hasNonEmptyValue(getSubfield(web, key))))
+  const web = metric.get('provider', 'web');
+  if (!['', 'GET'].includes(web.text('method'))) return problem('`url` metrics only support GET');
+  if (['headers', 'authentication'].some((key) => hasNonEmptyValue(web.get(key))))
     return problem(
       'its credentials are not printed. Add it as a `url` metric, with the inputs `web` and `web-headers`',
     );
   const sourceUrl = readMetricSetting(argoMetric, 'provider', 'web', 'url');
   const [, service = '', , path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
   const conditions = applyFieldMappings(metric, [
-    ['successCondition failureCondition', buildConvertedFieldRow, 'The threshold.'],
+    ['successCondition failureCondition', Row.converted, 'The threshold.'],
   ]);
   if (conditions.length === 0 && !argoMetric.isDryRun && conversionContext.names.services.includes(service)) {
     const text =
       'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
-    return ok([buildChangedBehaviourRow(metric, text, { checks: [{ path }] })]);
+    return ok([Row.changed(metric, text, { checks: [{ path }] })]);
   }
   if (conditions.length === 0)
     return problem("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
@@ -105,7 +98,7 @@ export const convertArgoWebMetric = (
   if (!thresholds.ok) return thresholds;
   const metrics = [
     {
-      name: readFieldText(metric, 'name'),
+      name: metric.text('name'),
       url,
       ...thresholds.value,
       ...buildMetricTimingConfig(argoMetric),
@@ -114,11 +107,7 @@ export const convertArgoWebMetric = (
   ];
   const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
   return validateConvertedMetric(
-    [
-      buildChangedBehaviourRow(getSubfield(web, 'url'), text, { metrics }),
-      ...conditions,
-      ...applyFieldMappings(web, WEB_FIELD_MAPPINGS),
-    ],
+    [Row.changed(web.get('url'), text, { metrics }), ...conditions, ...applyFieldMappings(web, WEB_FIELD_MAPPINGS)],
     conversionContext,
   );
 };

@@ -6,14 +6,8 @@ import { asStringMap } from '../../../core/workloads/deployment/read/shape.ts';
 import { getArgoStrategyField, getRolloutDeploymentName } from '../argo/rollout.ts';
 import {
   formatSourceKindAndName,
-  getFieldKey,
   getRootField,
   getSpecField,
-  getSubfield,
-  isFieldSet,
-  listChildFields,
-  readFieldNumber,
-  readFieldText,
   type SourceField,
   type SourceObject,
 } from '../read/field.ts';
@@ -57,28 +51,24 @@ export interface ArgoCutoverState {
 }
 
 export const getRolloutStrategy = (rollout: SourceObject): SourceField => getArgoStrategyField(getSpecField(rollout));
-export const hasWorkloadRef = (rollout: SourceObject): boolean =>
-  isFieldSet(getSubfield(getSpecField(rollout), 'workloadRef'));
+export const hasWorkloadRef = (rollout: SourceObject): boolean => getSpecField(rollout).isSet('workloadRef');
 const getDestinationRuleSettings = (rollout: SourceObject): SourceField =>
-  getSubfield(getRolloutStrategy(rollout), 'trafficRouting', 'istio', 'destinationRule');
+  getRolloutStrategy(rollout).get('trafficRouting', 'istio', 'destinationRule');
 export const withoutRolloutsHashLabel = ({ value }: SourceField): Labels =>
   Object.fromEntries(Object.entries(asStringMap(value)).filter(([key]) => key !== ROLLOUTS_HASH_LABEL));
 
 /** Returns the labels that Argo Rollouts adds to the stable or active pods. A Service may select by them. */
 export const getStableMetadataLabels = (rollout: SourceObject): Labels => {
   const strategy = getRolloutStrategy(rollout);
-  const key = getFieldKey(strategy) === 'canary' ? 'stableMetadata' : 'activeMetadata';
-  return asStringMap(getSubfield(strategy, key, 'labels').value);
+  const key = strategy.key === 'canary' ? 'stableMetadata' : 'activeMetadata';
+  return asStringMap(strategy.get(key, 'labels').value);
 };
 
 const isPodOfRollout = (pod: SourceObject, rollout: SourceObject): boolean => {
-  const metadata = getSubfield(getRootField(pod), 'metadata');
-  const owner = readFieldText(metadata, 'ownerReferences', 0, 'name');
-  const deploymentReplicaSet = `${getRolloutDeploymentName(getSpecField(rollout))}-${readFieldText(metadata, 'labels', 'pod-template-hash')}`;
-  return (
-    owner === `${rollout.name}-${readFieldText(metadata, 'labels', ROLLOUTS_HASH_LABEL)}` ||
-    owner === deploymentReplicaSet
-  );
+  const metadata = getRootField(pod).get('metadata');
+  const owner = metadata.text('ownerReferences', 0, 'name');
+  const deploymentReplicaSet = `${getRolloutDeploymentName(getSpecField(rollout))}-${metadata.text('labels', 'pod-template-hash')}`;
+  return owner === `${rollout.name}-${metadata.text('labels', ROLLOUTS_HASH_LABEL)}` || owner === deploymentReplicaSet;
 };
 
 /**
@@ -89,20 +79,20 @@ const listPodsSelectedByService = (
   service: SourceObject,
   sources: readonly SourceObject[],
 ): readonly SourceObject[] => {
-  const selector = getSubfield(getSpecField(service), 'selector');
+  const selector = getSpecField(service).get('selector');
   const isPodSelected = (pod: SourceObject): boolean =>
     matchesLabelSelector(
       { matchLabels: withoutRolloutsHashLabel(selector), matchExpressions: [] },
-      asStringMap(getSubfield(getRootField(pod), 'metadata', 'labels').value),
+      asStringMap(getRootField(pod).get('metadata', 'labels').value),
     );
   const isPodTerminated = (pod: SourceObject): boolean =>
-    ['Succeeded', 'Failed'].includes(readFieldText(getRootField(pod), 'status', 'phase'));
-  if (listChildFields(selector).length === 0) return [];
+    ['Succeeded', 'Failed'].includes(getRootField(pod).text('status', 'phase'));
+  if (selector.children().length === 0) return [];
   return sources.filter((source) => isSourceOfKind(source, POD) && !isPodTerminated(source) && isPodSelected(source));
 };
 
 export const hasRolloutsHashSelector = (service: SourceObject): boolean =>
-  isFieldSet(getSubfield(getSpecField(service), 'selector', ROLLOUTS_HASH_LABEL));
+  getSpecField(service).isSet('selector', ROLLOUTS_HASH_LABEL);
 
 export const findArgoCutoverBlocker = ({
   rollout,
@@ -111,34 +101,28 @@ export const findArgoCutoverBlocker = ({
   services,
   exclusiveServices,
 }: ArgoCutoverState): string | null => {
-  const status = getSubfield(getRootField(rollout), 'status');
+  const status = getRootField(rollout).get('status');
   const strategy = getRolloutStrategy(rollout);
-  if (readFieldText(status, 'phase') === '')
+  if (status.text('phase') === '')
     return 'The Rollout has no `status.phase`. Its controller is missing, or too old to report when it has released the Services.';
-  if (
-    readFieldText(status, 'phase') !== 'Healthy' ||
-    readFieldText(status, 'stableRS') !== readFieldText(status, 'currentPodHash')
-  )
-    return `The Rollout is \`${readFieldText(status, 'phase')}\`, so its template may differ from the serving pods. Let the rollout finish, or revert it if it was aborted, then rerun \`migrate\`.`;
-  if (readFieldNumber(getSpecField(rollout), 'replicas') === 0)
+  if (status.text('phase') !== 'Healthy' || status.text('stableRS') !== status.text('currentPodHash'))
+    return `The Rollout is \`${status.text('phase')}\`, so its template may differ from the serving pods. Let the rollout finish, or revert it if it was aborted, then rerun \`migrate\`.`;
+  if (getSpecField(rollout).number('replicas') === 0)
     return 'The Rollout has no pods, so you can replace it with a Deployment directly.';
-  const plugins = listChildFields(getSubfield(strategy, 'trafficRouting', 'plugins')).filter(
-    (plugin) => !/gatewayapi|contour|openshift/i.test(getFieldKey(plugin)),
+  const plugins = strategy
+    .children('trafficRouting', 'plugins')
+    .filter((plugin) => !/gatewayapi|contour|openshift/i.test(plugin.key));
+  const unsupportedField = [strategy.get('pingPong'), strategy.get('trafficRouting', 'appMesh'), ...plugins].find(
+    (field) => field.isSet(),
   );
-  const unsupportedField = [
-    getSubfield(strategy, 'pingPong'),
-    getSubfield(strategy, 'trafficRouting', 'appMesh'),
-    ...plugins,
-  ].find(isFieldSet);
-  if (unsupportedField !== undefined) return `Cutover is not supported for \`${getFieldKey(unsupportedField)}\`.`;
+  if (unsupportedField !== undefined) return `Cutover is not supported for \`${unsupportedField.key}\`.`;
   const deploymentExists = findReferencedSource(sources, rollout, DEPLOYMENT, deployment.name) !== null;
   if (deploymentExists !== hasWorkloadRef(rollout))
     return `The Deployment \`${deployment.name}\` ${deploymentExists ? 'already exists next to the Rollout. Delete it if it is a leftover' : 'does not exist. Apply it'}, then rerun \`migrate\`.`;
   const overbroadService = services.find(
     (service) =>
       hasRolloutsHashSelector(service) &&
-      (!exclusiveServices.includes(service) ||
-        listChildFields(getSubfield(getSpecField(service), 'selector')).length === 1),
+      (!exclusiveServices.includes(service) || getSpecField(service).children('selector').length === 1),
   );
   if (overbroadService !== undefined)
     return `Only Argo's hash limits \`${formatSourceKindAndName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
@@ -151,21 +135,21 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   const { sources } = context;
   const belongsToRollout = (pod: SourceObject): boolean => isPodOfRollout(pod, rollout);
   // A Service that selects a different pod template hash belongs to another Rollout.
-  const hashes = ['', readFieldText(getRootField(rollout), 'status', 'stableRS')];
+  const hashes = ['', getRootField(rollout).text('status', 'stableRS')];
   const services = sources.filter(
     (source) =>
       isSourceOfKind(source, SERVICE) &&
-      hashes.includes(readFieldText(getSpecField(source), 'selector', ROLLOUTS_HASH_LABEL)) &&
+      hashes.includes(getSpecField(source).text('selector', ROLLOUTS_HASH_LABEL)) &&
       listPodsSelectedByService(source, sources).some(belongsToRollout),
   );
   const rule = findReferencedSource(
     sources,
     rollout,
     DESTINATION_RULE,
-    readFieldText(getDestinationRuleSettings(rollout), 'name'),
+    getDestinationRuleSettings(rollout).text('name'),
   );
-  const stable = rule === null ? '' : (readFieldText(getSpecField(rule), 'host').split('.')[0] ?? '');
-  const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
+  const stable = rule === null ? '' : (getSpecField(rule).text('host').split('.')[0] ?? '');
+  const canary = getRolloutStrategy(rollout).text('canaryService');
   // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
   const routes = listRouteObjectsToMigrate(context).filter(
     (route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')),
@@ -174,13 +158,13 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
     from: stable,
     to: stable,
     canary,
-    canarySubset: readFieldText(getDestinationRuleSettings(rollout), 'canarySubsetName'),
+    canarySubset: getDestinationRuleSettings(rollout).text('canarySubsetName'),
   });
   // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
   // example in another namespace, may still refer to the Service.
   const isRouteRead =
     selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteObjectsToMigrate(context).length;
-  const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));
+  const hasRouter = getRolloutStrategy(rollout).isSet('trafficRouting');
   const isUnusedCanaryService = (source: SourceObject): boolean =>
     isSourceOfKind(source, SERVICE) &&
     source.name === canary &&

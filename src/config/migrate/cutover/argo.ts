@@ -6,17 +6,7 @@ import {
 } from '../../../base/kube/objects/json-patch.ts';
 import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import {
-  formatSourceKindAndName,
-  getFieldKey,
-  getSpecField,
-  getSubfield,
-  isFieldSet,
-  listFieldItems,
-  readFieldText,
-  type SourceField,
-  type SourceObject,
-} from '../read/field.ts';
+import { formatSourceKindAndName, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import { isSourceOwnedBy } from '../read/sources.ts';
 import type { MigrationContext } from '../release.ts';
 import {
@@ -66,9 +56,9 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState
   const pickSetFields = (field: SourceField, ...keys: readonly string[]): object =>
     Object.fromEntries(
       keys
-        .map((key) => getSubfield(field, key))
-        .filter(isFieldSet)
-        .map((subfield) => [getFieldKey(subfield), subfield.value]),
+        .map((key) => field.get(key))
+        .filter((field) => field.isSet())
+        .map((subfield) => [subfield.key, subfield.value]),
     );
   const rollingUpdate = pickSetFields(strategy, 'maxSurge', 'maxUnavailable');
   const labels = getStableMetadataLabels(rollout);
@@ -105,7 +95,7 @@ const buildPatchRolloutAndWaitCommands = (rollout: SourceObject, operation: obje
 
 const buildStartDeploymentCommands = (state: ArgoCutoverState): readonly string[] => {
   const { rollout, deployment, sources } = state;
-  const isScaledDownByArgo = !['', 'never'].includes(readFieldText(getSpecField(rollout), 'workloadRef', 'scaleDown'));
+  const isScaledDownByArgo = !['', 'never'].includes(getSpecField(rollout).text('workloadRef', 'scaleDown'));
   const commands = [`replicas=${formatKubectlGetSubstitution(rollout, 'status.replicas')}`];
   if (!hasWorkloadRef(rollout)) commands.push(...buildCreateDeploymentCommands(state));
   if (isScaledDownByArgo) {
@@ -123,11 +113,11 @@ const buildStartDeploymentCommands = (state: ArgoCutoverState): readonly string[
 /** Builds the commands that remove Argo's hash label from the subsets of a DestinationRule. */
 const buildRemoveSubsetHashLabelCommands = (destinationRule: SourceObject): readonly string[] => {
   const operations: PatchOperation[] = [];
-  for (const subset of listFieldItems(getSubfield(getSpecField(destinationRule), 'subsets'))) {
-    const labels = getSubfield(subset, 'labels');
-    if (!isFieldSet(getSubfield(labels, ROLLOUTS_HASH_LABEL))) continue;
+  for (const subset of getSpecField(destinationRule).items('subsets')) {
+    const labels = subset.get('labels');
+    if (!labels.isSet(ROLLOUTS_HASH_LABEL)) continue;
     operations.push(
-      buildTestOperation(toFieldJsonPointer(getSubfield(subset, 'name')), readFieldText(subset, 'name')),
+      buildTestOperation(toFieldJsonPointer(subset.get('name')), subset.text('name')),
       buildAddOperation(toFieldJsonPointer(labels), withoutRolloutsHashLabel(labels)),
     );
   }
@@ -246,7 +236,7 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   }
 
   const after: string[] = [];
-  const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
+  const canary = getRolloutStrategy(rollout).text('canaryService');
   if (canary !== '' && unusedServices.length === 0) {
     const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
     after.push(explainRemainingServiceReference(routePatches, canary) ?? keptServiceNote);

@@ -2,18 +2,7 @@ import { DEPLOYMENT, SERVICE } from '../../../base/kube/objects/objects.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { getApexServiceName, getServiceNameAfterCutover } from '../flagger/provider.ts';
-import {
-  formatSourceKindAndName,
-  getFieldKey,
-  getRootField,
-  getSpecField,
-  getSubfield,
-  listChildFields,
-  listFieldItems,
-  readFieldNumber,
-  readFieldText,
-  type SourceObject,
-} from '../read/field.ts';
+import { formatSourceKindAndName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
 import {
   DESTINATION_RULE,
   FLAGGER_CANARY_KIND,
@@ -73,26 +62,25 @@ const NO_ROUTE_REASON =
   'No route managed by Flagger was found. If Flagger runs without a router, set `provider: kubernetes` on the Canary, then rerun `migrate`.';
 
 const serializeNormalizedPodSpec = (deployment: SourceObject): string =>
-  toCanonicalJson(getSubfield(getSpecField(deployment), 'template', 'spec').value).replaceAll('-primary"', '"');
+  toCanonicalJson(getSpecField(deployment).get('template', 'spec').value).replaceAll('-primary"', '"');
 
 const findFlaggerCutoverBlocker = (
   canary: SourceObject,
   target: SourceObject,
   primary: SourceObject,
 ): string | null => {
-  const status = getSubfield(getRootField(canary), 'status');
-  if (
-    !['Initialized', 'Succeeded', 'Failed'].includes(readFieldText(status, 'phase')) ||
-    readFieldNumber(status, 'canaryWeight')
-  )
-    return `A rollout is in progress (\`${readFieldText(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
+  const status = getRootField(canary).get('status');
+  if (!['Initialized', 'Succeeded', 'Failed'].includes(status.text('phase')) || status.number('canaryWeight'))
+    return `A rollout is in progress (\`${status.text('phase')}\`). Rerun \`migrate\` when it has finished.`;
   if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary)) return null;
   return `\`${formatSourceKindAndName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
 const listFlaggerTrackedConfigs = (canary: SourceObject): readonly string[] =>
-  listChildFields(getSubfield(getRootField(canary), 'status', 'trackedConfigs')).map(getFieldKey);
+  getRootField(canary)
+    .children('status', 'trackedConfigs')
+    .map((field) => field.key);
 
 const toConfigMapOrSecretRef = ({ namespace }: SourceObject, key: string, suffix = ''): SourceObjectRef => ({
   type: key.startsWith('secret/') ? 'secret' : 'configmap',
@@ -111,9 +99,9 @@ const buildChecksumCompareCommand = (canary: SourceObject, key: string): string 
 };
 
 const buildDeleteCanaryCommands = (canary: SourceObject): readonly string[] => {
-  const allFinalizers = listFieldItems(getSubfield(getRootField(canary), 'metadata', 'finalizers')).map((finalizer) =>
-    readFieldText(finalizer),
-  );
+  const allFinalizers = getRootField(canary)
+    .items('metadata', 'finalizers')
+    .map((finalizer) => finalizer.text());
   const commands: string[] = [];
   if (allFinalizers.includes(FLAGGER_FINALIZER)) {
     const finalizers = allFinalizers.filter((finalizer) => finalizer !== FLAGGER_FINALIZER);
@@ -128,18 +116,19 @@ const buildDeleteCanaryCommands = (canary: SourceObject): readonly string[] => {
  * Deployments' selectors differ in one label.
  */
 const buildServiceSelectorPatches = ({ target, primary, sources }: FlaggerCutoverState): readonly string[] =>
-  listChildFields(getSubfield(getSpecField(primary), 'selector', 'matchLabels')).flatMap((label) => {
-    const selector = {
-      [getFieldKey(label)]: readFieldText(getSpecField(target), 'selector', 'matchLabels', getFieldKey(label)),
-    };
-    return sources
-      .filter(
-        (source) =>
-          isSourceOfKind(source, SERVICE) &&
-          readFieldText(getSpecField(source), 'selector', getFieldKey(label)) === readFieldText(label),
-      )
-      .map((service) => formatKubectlPatch(service, { spec: { selector } }));
-  });
+  getSpecField(primary)
+    .children('selector', 'matchLabels')
+    .flatMap((label) => {
+      const selector = {
+        [label.key]: getSpecField(target).text('selector', 'matchLabels', label.key),
+      };
+      return sources
+        .filter(
+          (source) =>
+            isSourceOfKind(source, SERVICE) && getSpecField(source).text('selector', label.key) === label.text(),
+        )
+        .map((service) => formatKubectlPatch(service, { spec: { selector } }));
+    });
 
 /**
  * Builds the commands that copy Istio's `trafficPolicy` to a new DestinationRule for the Service that clients call.
@@ -148,15 +137,15 @@ const buildServiceSelectorPatches = ({ target, primary, sources }: FlaggerCutove
 const buildCopyTrafficPolicyCommands = ({ canary, sources }: FlaggerCutoverState): readonly string[] => {
   const apex = getApexServiceName(getSpecField(canary));
   const rule = findReferencedSource(sources, canary, DESTINATION_RULE, `${apex}-primary`);
-  const trafficPolicy = rule === null ? undefined : getSubfield(getSpecField(rule), 'trafficPolicy').value;
+  const trafficPolicy = rule === null ? undefined : getSpecField(rule).get('trafficPolicy').value;
   const hasApexRule = sources.some(
     (source) =>
       isSourceOfKind(source, DESTINATION_RULE) &&
-      [source.name, readFieldText(getSpecField(source), 'host').split('.')[0]].includes(apex),
+      [source.name, getSpecField(source).text('host').split('.')[0]].includes(apex),
   );
   if (rule === null || trafficPolicy === undefined || hasApexRule) return [];
   const copy = {
-    apiVersion: readFieldText(getRootField(rule), 'apiVersion'),
+    apiVersion: getRootField(rule).text('apiVersion'),
     kind: DESTINATION_RULE.kind,
     metadata: { name: apex },
     spec: { host: apex, trafficPolicy },
@@ -249,7 +238,7 @@ export const planFlaggerCutover = (
     return problem(
       `Cutover is not supported for the provider \`${provider}\`, which does not select pods through Services alone.`,
     );
-  const targetName = readFieldText(spec, 'targetRef', 'name');
+  const targetName = spec.text('targetRef', 'name');
   const target = findReferencedSource(sources, canary, DEPLOYMENT, targetName);
   const primary = findReferencedSource(sources, canary, DEPLOYMENT, `${targetName}-primary`);
   if (target === null || primary === null)

@@ -10,14 +10,8 @@ import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/objec
 import type { Json } from '../../../base/util/units.ts';
 import {
   formatSourceKindAndName,
-  getFieldKey,
   getRootField,
   getSpecField,
-  getSubfield,
-  listChildFields,
-  listFieldItems,
-  readFieldNumber,
-  readFieldText,
   type SourceField,
   type SourceObject,
 } from '../read/field.ts';
@@ -49,33 +43,30 @@ export const toFieldJsonPointer = ({ path }: SourceField): string =>
   path.map((key) => `/${escapePointerSegment(String(key))}`).join('');
 
 const listBackendFields = (field: SourceField): readonly SourceField[] =>
-  BACKEND_LIST_KEYS.includes(getFieldKey(field)) && Array.isArray(field.value)
-    ? listFieldItems(field)
-    : listChildFields(field).flatMap(listBackendFields);
+  BACKEND_LIST_KEYS.includes(field.key) && Array.isArray(field.value)
+    ? field.items()
+    : field.children().flatMap(listBackendFields);
 
 const buildBackendPatchOperations = (
   backend: SourceField,
   { from, to, canary, canarySubset }: BackendRewrite,
   isSoleBackend: boolean,
 ): readonly PatchOperation[] => {
-  const field = BACKEND_NAME_PATHS.map((path) => getSubfield(backend, ...path)).find(
-    (candidate) => readFieldText(candidate) !== '',
-  );
-  if (field === undefined || !['', 'Service'].includes(readFieldText(backend, 'kind'))) return [];
+  const field = BACKEND_NAME_PATHS.map((path) => backend.get(...path)).find((candidate) => candidate.text() !== '');
+  if (field === undefined || !['', 'Service'].includes(backend.text('kind'))) return [];
   const { namespace } = backend.source;
-  const service = parseServiceHost(readFieldText(field), readFieldText(backend, 'namespace') || (namespace ?? ''));
+  const service = parseServiceHost(field.text(), backend.text('namespace') || (namespace ?? ''));
   if (service === null || service.namespace !== namespace) return [];
 
-  const guard = buildTestOperation(toFieldJsonPointer(field), readFieldText(field));
+  const guard = buildTestOperation(toFieldJsonPointer(field), field.text());
   const isCanary =
-    service.name === canary ||
-    (service.name === from && readFieldText(backend, 'destination', 'subset') === canarySubset);
+    service.name === canary || (service.name === from && backend.text('destination', 'subset') === canarySubset);
   if (isCanary) {
-    if (isSoleBackend || (readFieldNumber(backend, 'weight') ?? 0) > 0) return [];
+    if (isSoleBackend || (backend.number('weight') ?? 0) > 0) return [];
     return [guard, buildRemoveOperation(toFieldJsonPointer(backend))];
   }
   if (service.name !== from || from === to) return [];
-  return [guard, buildAddOperation(toFieldJsonPointer(field), replaceServiceInHost(readFieldText(field), to))];
+  return [guard, buildAddOperation(toFieldJsonPointer(field), replaceServiceInHost(field.text(), to))];
 };
 
 /**
@@ -83,8 +74,7 @@ const buildBackendPatchOperations = (
  * in an OpenShift Route's `alternateBackends`, because the Route has another backend outside that list.
  */
 const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
-  path.at(-2) !== 'alternateBackends' &&
-  listFieldItems(getSubfield(getRootField(source), ...path.slice(0, -1))).length === 1;
+  path.at(-2) !== 'alternateBackends' && getRootField(source).items(...path.slice(0, -1)).length === 1;
 
 export const listRouteObjectsToMigrate = ({ sources, catalogue }: MigrationContext): readonly SourceObject[] =>
   sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
@@ -121,13 +111,10 @@ export const explainRemainingServiceReference = (
 ): string | null => {
   const referringPatch = routePatches.find(({ route, operations }) => {
     const patchedRoute = getRootField({ ...route, content: applyJsonPatch(route.content as Json, operations) });
-    const actions = listChildFields(getSubfield(patchedRoute, 'metadata', 'annotations')).filter((annotation) =>
-      getFieldKey(annotation).includes('/actions.'),
-    );
-    const text = [
-      JSON.stringify(getSubfield(patchedRoute, 'spec').value),
-      ...actions.map((action) => readFieldText(action)),
-    ].join();
+    const actions = patchedRoute
+      .children('metadata', 'annotations')
+      .filter((annotation) => annotation.key.includes('/actions.'));
+    const text = [JSON.stringify(patchedRoute.get('spec').value), ...actions.map((action) => action.text())].join();
     return text.split(/[^a-z0-9-]+/).includes(service);
   });
   if (referringPatch === undefined) return null;

@@ -1,14 +1,7 @@
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects/objects.ts';
 import { describeManagingTool, findManagingTool } from '../../../base/kube/objects/owner.ts';
 import type { Result } from '../../../base/util/units.ts';
-import {
-  formatSourceKindAndName,
-  getRootField,
-  getSpecField,
-  readFieldNumber,
-  readFieldText,
-  type SourceObject,
-} from '../read/field.ts';
+import { formatSourceKindAndName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
 import { isSourceOfKind } from '../read/sources.ts';
 
 export interface CutoverStep {
@@ -80,7 +73,7 @@ export const formatPatchWithShellVariables = (object: SourceObjectRef, json: str
  */
 export const buildAssertObjectUnchangedCommand = (source: SourceObject, ...paths: readonly string[]): string => {
   const allPaths = ['metadata.uid', ...paths];
-  return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => readFieldText(getRootField(source), ...path.split('.'))).join(' '))}`;
+  return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => getRootField(source).text(...path.split('.'))).join(' '))}`;
 };
 
 export const GUARD_STEP_DESCRIPTION =
@@ -101,9 +94,9 @@ export const findWorkloadAutoscalers = (
   sources.filter(
     (source) =>
       isSourceOfKind(source, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT) &&
-      readFieldText(getSpecField(source), 'scaleTargetRef', 'name') === workload.name &&
-      workload.type.startsWith(`${readFieldText(getSpecField(source), 'scaleTargetRef', 'kind') || 'Deployment'}.`) &&
-      readFieldText(getRootField(source), 'metadata', 'ownerReferences', 0, 'kind') !== SCALED_OBJECT.kind,
+      getSpecField(source).text('scaleTargetRef', 'name') === workload.name &&
+      workload.type.startsWith(`${getSpecField(source).text('scaleTargetRef', 'kind') || 'Deployment'}.`) &&
+      getRootField(source).text('metadata', 'ownerReferences', 0, 'kind') !== SCALED_OBJECT.kind,
   );
 
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
@@ -125,7 +118,7 @@ export const buildRestoreAutoscalerCommands = (
 ): readonly string[] => {
   const isKeda = isSourceOfKind(autoscaler, SCALED_OBJECT);
   const keys = isKeda ? ['minReplicaCount', 'maxReplicaCount'] : ['minReplicas', 'maxReplicas'];
-  const spec = Object.fromEntries(keys.map((key) => [key, readFieldNumber(getSpecField(rangeSource), key)]));
+  const spec = Object.fromEntries(keys.map((key) => [key, getSpecField(rangeSource).number(key)]));
   const commands = [formatKubectlPatch(autoscaler, { spec })];
   if (isKeda) commands.push(formatKubectlCommand('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`));
   return commands;

@@ -2,17 +2,16 @@
 import { MAX_LOAD_RATE } from '../../../base/model/load.ts';
 import { isSafePodProxyPath } from '../../../base/util/pod-path.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import { getSpecField, parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';
-import { buildChangedBehaviourRow, buildManualStepRow, type ConversionRow, toActionsExpression } from '../row.ts';
+import { getSpecField, parseFiniteNumber, type SourceField } from '../read/field.ts';
+import { Row, toActionsExpression } from '../row.ts';
 import { getApexServiceName } from './provider.ts';
 
 const LOAD_TOOL_PATTERN = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
 
-const getWebhookCommand = (hook: SourceField): string => readFieldText(hook, 'metadata', 'cmd');
+const getWebhookCommand = (hook: SourceField): string => hook.text('metadata', 'cmd');
 
 export const isLoadTestWebhook = (hook: SourceField): boolean =>
-  ['', 'rollout', 'pre-rollout'].includes(readFieldText(hook, 'type')) &&
-  LOAD_TOOL_PATTERN.test(getWebhookCommand(hook));
+  ['', 'rollout', 'pre-rollout'].includes(hook.text('type')) && LOAD_TOOL_PATTERN.test(getWebhookCommand(hook));
 
 // These flags and defaults are those of `hey`. Source: rakyll/hey 0003fee, hey.go.
 const HEY_VALUE_FLAGS = ['z', 'n', 'c', 'q', 'm', 'H', 'A', 'T', 't', 'o', 'd', 'D', 'a', 'host', 'cpus'];
@@ -91,7 +90,7 @@ const readConvertibleHeyCommand = (hook: SourceField): Result<HeyCommand, string
     return problem('Its URL has parameters, which may be secret, or special characters. Add its path to `load`');
   if (
     targetsServiceDirectly(hey, spec) &&
-    (hey.url.port || '80') !== (readFieldText(spec, 'service', 'port') || hey.url.port || '80')
+    (hey.url.port || '80') !== (spec.text('service', 'port') || hey.url.port || '80')
   )
     return problem("It does not use the Service's main port. Add it to `load`, with the pod's `port`");
   return ok(hey);
@@ -100,7 +99,7 @@ const readConvertibleHeyCommand = (hook: SourceField): Result<HeyCommand, string
 const LOAD_NOT_COUNTED_NOTE =
   'They do not count for `metrics`: if the service has no users, remove `metrics` or set `on-no-data: ignore`.';
 
-const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: number): ConversionRow => {
+const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: number): Row => {
   // The `-q` flag of `hey` limits the rate of each worker, and `-c` sets the number of workers.
   const requestedRate = Math.ceil(
     (parseFiniteNumber(getHeyFlagValue(hey, 'q')) ?? 0) *
@@ -124,23 +123,23 @@ const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: nu
     tasks.push('Requests bypass the router, so check that the pods serve this path.');
   }
   if (hasHeaders) tasks.push('Create the secret `LOAD_HEADERS` with one `Name: value` per line.');
-  if (tasks.length === 0) return buildChangedBehaviourRow(hook, text, config);
+  if (tasks.length === 0) return Row.changed(hook, text, config);
   return {
-    ...buildManualStepRow(hook, [...tasks, text].join(' '), config),
+    ...Row.manual(hook, [...tasks, text].join(' '), config),
     ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
   };
 };
 
 /** Converts Flagger's load test webhooks to the `load` input. They share its maximum request rate equally. */
-export const convertLoadTestWebhooks = (hooks: readonly SourceField[], provider: string): readonly ConversionRow[] => {
+export const convertLoadTestWebhooks = (hooks: readonly SourceField[], provider: string): readonly Row[] => {
   if (provider === 'knative')
     return hooks.map((hook) =>
-      buildManualStepRow(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'),
+      Row.manual(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'),
     );
   const loadTests = hooks.map((hook) => ({ hook, hey: readConvertibleHeyCommand(hook) }));
   const maxRate = Math.max(1, Math.floor(MAX_LOAD_RATE.proxy / loadTests.filter(({ hey }) => hey.ok).length));
   return loadTests.map(({ hook, hey }) => {
-    if (!hey.ok) return buildManualStepRow(hook, `The load test is not converted. ${hey.problem}.`);
+    if (!hey.ok) return Row.manual(hook, `The load test is not converted. ${hey.problem}.`);
     return convertHeyCommandToLoad(hook, hey.value, maxRate);
   });
 };

@@ -19,27 +19,10 @@ import {
 } from '../metrics/threshold-metric.ts';
 import { substituteTemplateVariables } from '../metrics/variables.ts';
 import { convertVendorMetric } from '../metrics/vendors.ts';
-import {
-  getOwnProperty,
-  getSpecField,
-  getSubfield,
-  isFieldSet,
-  listFieldItems,
-  readFieldDuration,
-  readFieldNumber,
-  readFieldText,
-  type SourceField,
-} from '../read/field.ts';
+import { getOwnProperty, getSpecField, type SourceField } from '../read/field.ts';
 import { findReferencedSource, METRIC_TEMPLATE_KIND } from '../read/sources.ts';
 import { buildMissingReferenceRow } from '../release.ts';
-import {
-  applyFieldMappings,
-  buildChangedBehaviourRow,
-  buildConvertedFieldRow,
-  buildUnsupportedFieldRow,
-  type ConfigValues,
-  type ConversionRow,
-} from '../row.ts';
+import { applyFieldMappings, type ConfigValues, Row } from '../row.ts';
 import { ONE_MINUTE_MS } from '../steps.ts';
 import { getApexServiceName, resolveFlaggerMetricsServer } from './provider.ts';
 import { readFlaggerIntervalMs } from './steps.ts';
@@ -79,44 +62,40 @@ const HISTOGRAMS_BY_PRESET: Readonly<Record<string, string>> = {
 };
 
 const isFlaggerBuiltInMetric = (metric: SourceField, ...names: readonly string[]): boolean =>
-  names.includes(readFieldText(metric, 'name')) &&
-  !isFieldSet(getSubfield(metric, 'templateRef')) &&
-  readFieldText(metric, 'query') === '';
+  names.includes(metric.text('name')) && !metric.isSet('templateRef') && metric.text('query') === '';
 
 /** Flagger's older `threshold` field is a minimum for the success rate, and a maximum for all other metrics. */
 const readMetricThresholds = (metric: SourceField): ThresholdRange => {
-  const range = getSubfield(metric, 'thresholdRange');
-  if (isFieldSet(range)) {
-    const min = readFieldNumber(range, 'min');
-    const max = readFieldNumber(range, 'max');
+  const range = metric.get('thresholdRange');
+  if (range.isSet()) {
+    const min = range.number('min');
+    const max = range.number('max');
     return { ...(min === null ? {} : { min }), ...(max === null ? {} : { max }) };
   }
-  const threshold = isFieldSet(getSubfield(metric, 'threshold')) ? readFieldNumber(metric, 'threshold') : 0;
+  const threshold = metric.isSet('threshold') ? metric.number('threshold') : 0;
   if (threshold === null) return {};
   return isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC) ? { min: threshold } : { max: threshold };
 };
 
 const listThresholdFields = (metric: SourceField): readonly SourceField[] =>
-  [
-    getSubfield(metric, 'threshold'),
-    getSubfield(metric, 'thresholdRange', 'min'),
-    getSubfield(metric, 'thresholdRange', 'max'),
-  ].filter((field) => readFieldNumber(field) !== null);
+  [metric.get('threshold'), metric.get('thresholdRange', 'min'), metric.get('thresholdRange', 'max')].filter(
+    (field) => field.number() !== null,
+  );
 
 const convertCommonMetricFields = (
   metric: SourceField,
-  convertThreshold: (field: SourceField) => ConversionRow = (field) => buildConvertedFieldRow(field, 'The threshold.'),
-): readonly ConversionRow[] => [
+  convertThreshold: (field: SourceField) => Row = (field) => Row.converted(field, 'The threshold.'),
+): readonly Row[] => [
   ...listThresholdFields(metric).map(convertThreshold),
   ...applyFieldMappings(metric, [
     [
       'name templateRef.name templateRef.namespace templateRef.kind templateRef.apiVersion templateVariables',
-      buildConvertedFieldRow,
+      Row.converted,
       '`metrics`',
     ],
     [
       'interval',
-      buildChangedBehaviourRow,
+      Row.changed,
       'Rates and ratios cover the time since the weight was set. Functions such as `increase` keep their range.',
     ],
   ]),
@@ -124,19 +103,19 @@ const convertCommonMetricFields = (
 
 const buildMetricTimingConfig = ({ analysis }: FlaggerAnalysisContext): ConfigValues => ({
   every: formatDurationInput(readFlaggerIntervalMs(analysis)),
-  'failed-checks': readFieldNumber(analysis, 'threshold') || 1,
+  'failed-checks': analysis.number('threshold') || 1,
 });
 
 const convertRequestDurationMetric = (
   metric: SourceField,
   preset: string,
   context: FlaggerAnalysisContext,
-): readonly ConversionRow[] => {
+): readonly Row[] => {
   const histogram = getOwnProperty(HISTOGRAMS_BY_PRESET, preset);
   const limits = readMetricThresholds(metric);
   if (histogram === undefined || Object.keys(limits).length === 0)
     return convertCommonMetricFields(metric, (field) =>
-      buildUnsupportedFieldRow(
+      Row.unsupported(
         field,
         'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.',
       ),
@@ -145,17 +124,11 @@ const convertRequestDurationMetric = (
   const metrics = [
     { name: DURATION_METRIC, language: 'promql', query, ...limits, unit: 'ms', ...buildMetricTimingConfig(context) },
   ];
-  return [
-    buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', { metrics }),
-    ...convertCommonMetricFields(metric),
-  ];
+  return [Row.converted(metric.get('name'), '`metrics`', { metrics }), ...convertCommonMetricFields(metric)];
 };
 
 /** One preset replaces both of Flagger's built-in metrics, `request-success-rate` and `request-duration`. */
-const convertBuiltInMetrics = (
-  metrics: readonly SourceField[],
-  context: FlaggerAnalysisContext,
-): readonly ConversionRow[] => {
+const convertBuiltInMetrics = (metrics: readonly SourceField[], context: FlaggerAnalysisContext): readonly Row[] => {
   const preset = getOwnProperty(PRESETS_BY_PROVIDER, context.provider) ?? 'auto';
   const successMetrics = metrics.filter((metric) => isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC));
   const minSuccessRate = Math.max(0, ...successMetrics.map((metric) => readMetricThresholds(metric).min ?? 0));
@@ -163,17 +136,16 @@ const convertBuiltInMetrics = (
   const config = {
     metrics: [{ preset, ...(hasCeiling ? { ceiling: formatPercentSetting(100 - minSuccessRate) } : {}) }],
   };
-  const convertThreshold = (field: SourceField): ConversionRow => {
-    if (hasCeiling && readFieldNumber(field) === minSuccessRate)
-      return buildChangedBehaviourRow(field, COMPARED_WITH_STABLE_NOTE);
-    return buildUnsupportedFieldRow(
+  const convertThreshold = (field: SourceField): Row => {
+    if (hasCeiling && field.number() === minSuccessRate) return Row.changed(field, COMPARED_WITH_STABLE_NOTE);
+    return Row.unsupported(
       field,
       "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.",
     );
   };
-  const rows: ConversionRow[] = [];
+  const rows: Row[] = [];
   for (const metric of metrics) {
-    rows.push(buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', config));
+    rows.push(Row.converted(metric.get('name'), '`metrics`', config));
     if (successMetrics.includes(metric)) rows.push(...convertCommonMetricFields(metric, convertThreshold));
     else rows.push(...convertRequestDurationMetric(metric, preset, context));
   }
@@ -195,37 +167,36 @@ const buildThresholdMetric = (
     namespace: '{{namespace}}',
     target: names.deployment,
     service: getApexServiceName(spec),
-    ingress: readFieldText(spec, 'ingressRef', 'name') || names.deployment,
-    route: readFieldText(spec, 'routeRef', 'name') || names.deployment,
+    ingress: spec.text('ingressRef', 'name') || names.deployment,
+    route: spec.text('routeRef', 'name') || names.deployment,
     interval: '{{window}}',
   };
-  const query = substituteTemplateVariables(readFieldText(field), (name) => {
-    const templateVariable = getSubfield(metric, 'templateVariables', name.replace(/^variables\./, ''));
-    return getOwnProperty(values, name) ?? (isFieldSet(templateVariable) ? readFieldText(templateVariable) : null);
+  const query = substituteTemplateVariables(field.text(), (name) => {
+    const templateVariable = metric.get('templateVariables', name.replace(/^variables\./, ''));
+    return getOwnProperty(values, name) ?? (templateVariable.isSet() ? templateVariable.text() : null);
   });
   if (!query.ok) return query;
   return ok({
-    name: readFieldText(metric, 'name'),
+    name: metric.text('name'),
     field,
     query: query.value,
     limits: readMetricThresholds(metric),
     timingConfig: buildMetricTimingConfig(context),
     isDryRun: false,
-    range: formatDurationInput(readFieldDuration(metric, 'interval') ?? ONE_MINUTE_MS),
+    range: formatDurationInput(metric.duration('interval') ?? ONE_MINUTE_MS),
   });
 };
 
-const convertFlaggerPrometheusProvider = (provider: SourceField): readonly ConversionRow[] => [
-  convertPrometheusAddress(getSubfield(provider, 'address')),
-  ...[getSubfield(provider, 'secretRef'), getSubfield(provider, 'headers')]
-    .filter(isFieldSet)
+const convertFlaggerPrometheusProvider = (provider: SourceField): readonly Row[] => [
+  convertPrometheusAddress(provider.get('address')),
+  ...[provider.get('secretRef'), provider.get('headers')]
+    .filter((field) => field.isSet())
     .map(buildPrometheusHeadersRow),
-  ...applyFieldMappings(provider, [['type', buildConvertedFieldRow, '`prometheus`']]),
-  ...convertSkipTlsVerification(getSubfield(provider, 'insecureSkipVerify')),
+  ...applyFieldMappings(provider, [['type', Row.converted, '`prometheus`']]),
+  ...convertSkipTlsVerification(provider.get('insecureSkipVerify')),
 ];
 
-const isPrometheusProvider = (provider: SourceField): boolean =>
-  ['', 'prometheus'].includes(readFieldText(provider, 'type'));
+const isPrometheusProvider = (provider: SourceField): boolean => ['', 'prometheus'].includes(provider.text('type'));
 
 /**
  * Converts a custom Flagger metric for its metrics provider. `holder` is the field that contains the query: either the
@@ -236,16 +207,16 @@ const convertMetricByProvider = (
   holder: SourceField,
   context: FlaggerAnalysisContext,
 ): MetricConversion => {
-  if (readFieldText(holder, 'query') === '') return problem('it has no query and is not a Flagger built-in');
-  const thresholdMetric = buildThresholdMetric(metric, getSubfield(holder, 'query'), context);
+  if (holder.text('query') === '') return problem('it has no query and is not a Flagger built-in');
+  const thresholdMetric = buildThresholdMetric(metric, holder.get('query'), context);
   if (!thresholdMetric.ok) return thresholdMetric;
-  const provider = getSubfield(holder, 'provider');
+  const provider = holder.get('provider');
   if (isPrometheusProvider(provider)) return convertPrometheusMetric(thresholdMetric.value, context);
   const sourceProvider = {
-    type: readFieldText(provider, 'type'),
+    type: provider.text('type'),
     field: provider,
-    address: readFieldText(provider, 'address'),
-    hasCredentials: isFieldSet(getSubfield(provider, 'secretRef')),
+    address: provider.text('address'),
+    hasCredentials: provider.isSet('secretRef'),
   };
   const conversion =
     sourceProvider.type === 'externalmetrics'
@@ -254,37 +225,37 @@ const convertMetricByProvider = (
   if (!conversion.ok) return conversion;
   return ok([
     ...conversion.value,
-    ...applyFieldMappings(provider, [['type address secretRef', buildConvertedFieldRow, 'The metrics provider.']]),
+    ...applyFieldMappings(provider, [['type address secretRef', Row.converted, 'The metrics provider.']]),
   ]);
 };
 
-const convertCustomMetric = (metric: SourceField, context: FlaggerAnalysisContext): readonly ConversionRow[] => {
-  const reference = getSubfield(metric, 'templateRef');
-  const name = readFieldText(reference, 'name');
+const convertCustomMetric = (metric: SourceField, context: FlaggerAnalysisContext): readonly Row[] => {
+  const reference = metric.get('templateRef');
+  const name = reference.text('name');
   const template = findReferencedSource(
     context.migrationContext.sources,
     metric.source,
     METRIC_TEMPLATE_KIND,
     name,
-    readFieldText(reference, 'namespace') || undefined,
+    reference.text('namespace') || undefined,
   );
-  if (isFieldSet(reference) && template === null)
+  if (reference.isSet() && template === null)
     return [buildMissingReferenceRow(metric, METRIC_TEMPLATE_KIND.kind, name)];
   const holder = template === null ? metric : getSpecField(template);
-  const provider = getSubfield(holder, 'provider');
+  const provider = holder.get('provider');
   const providerRows =
     template !== null && isPrometheusProvider(provider) ? convertFlaggerPrometheusProvider(provider) : [];
   const conversion = convertMetricByProvider(metric, holder, context);
   if (conversion.ok) return [...conversion.value, ...convertCommonMetricFields(metric), ...providerRows];
   return [
-    ...[metric, holder].map((field) => buildSkippedMetricRow(field, readFieldText(metric, 'name'), conversion.problem)),
+    ...[metric, holder].map((field) => buildSkippedMetricRow(field, metric.text('name'), conversion.problem)),
     ...providerRows,
   ];
 };
 
-export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly ConversionRow[] => {
+export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly Row[] => {
   const { spec, analysis, migrationContext } = context;
-  const metrics = listFieldItems(getSubfield(analysis, 'metrics'));
+  const metrics = analysis.items('metrics');
   const builtInMetrics = metrics.filter((metric) =>
     isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC, DURATION_METRIC),
   );
@@ -295,17 +266,17 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
   const rows = [...convertBuiltInMetrics(builtInMetrics, context), ...customRows];
   // A metric without a MetricTemplate queries Flagger's metrics server. If the server's address is unknown, the
   // address from a MetricTemplate is used.
-  const usesMetricsServer = metrics.some((metric) => !isFieldSet(getSubfield(metric, 'templateRef')));
+  const usesMetricsServer = metrics.some((metric) => !metric.isSet('templateRef'));
   const hasTemplateAddress = customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
   if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {
-    rows.push(convertPrometheusAddress(getSubfield(spec, 'metricsServer'), server));
+    rows.push(convertPrometheusAddress(spec.get('metricsServer'), server));
   } else {
-    rows.push(...applyFieldMappings(spec, [['metricsServer', buildConvertedFieldRow, 'No metric uses it.']]));
+    rows.push(...applyFieldMappings(spec, [['metricsServer', Row.converted, 'No metric uses it.']]));
   }
   const thresholdNote =
     'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
-  rows.push(...applyFieldMappings(analysis, [['threshold', buildChangedBehaviourRow, thresholdNote]]));
-  return metrics.length === 0 ? rows : withFallbackMetricsPreset(getSubfield(analysis, 'metrics'), rows, server);
+  rows.push(...applyFieldMappings(analysis, [['threshold', Row.changed, thresholdNote]]));
+  return metrics.length === 0 ? rows : withFallbackMetricsPreset(analysis.get('metrics'), rows, server);
 };
 
 /**
@@ -328,5 +299,5 @@ const convertExternalMetric = (
   const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...timingConfig }];
   const text =
     "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-  return validateConvertedMetric([buildChangedBehaviourRow(field, text, { metrics })], conversionContext);
+  return validateConvertedMetric([Row.changed(field, text, { metrics })], conversionContext);
 };

@@ -1,24 +1,8 @@
 import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
 import { getOwnValue } from '../../../base/util/shape.ts';
-import {
-  getOwnProperty,
-  getRootField,
-  getSpecField,
-  getSubfield,
-  isFieldSet,
-  listFieldItems,
-  readFieldText,
-  type SourceField,
-  type SourceObject,
-} from '../read/field.ts';
+import { getOwnProperty, getRootField, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import { isSourceOfKind, isSourceOwnedBy } from '../read/sources.ts';
-import {
-  applyFieldMappings,
-  buildConvertedFieldRow,
-  buildManualStepRow,
-  type ConversionRow,
-  mapFieldToConfig,
-} from '../row.ts';
+import { applyFieldMappings, Row } from '../row.ts';
 
 /**
  * Maps each Flagger provider, without its version suffix, to a route kind. Source: flagger 1.44.0,
@@ -52,15 +36,13 @@ const ROUTE_REFERENCE_FIELDS: Readonly<Record<string, string>> = {
  */
 const listFlaggerControllerSettingValues = (source: SourceObject, flag: string, key: string): readonly string[] => {
   const spec = getSpecField(source);
-  if (source.type.startsWith('HelmRelease.') && source.name === 'flagger') return [readFieldText(spec, 'values', key)];
+  if (source.type.startsWith('HelmRelease.') && source.name === 'flagger') return [spec.text('values', key)];
   if (!isSourceOfKind(source, DEPLOYMENT)) return [];
-  return listFieldItems(getSubfield(spec, 'template', 'spec', 'containers'))
-    .filter((container) => readFieldText(container, 'name') === 'flagger')
-    .flatMap((container) => [
-      ...listFieldItems(getSubfield(container, 'command')),
-      ...listFieldItems(getSubfield(container, 'args')),
-    ])
-    .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(readFieldText(word))?.[1] ?? '');
+  return spec
+    .items('template', 'spec', 'containers')
+    .filter((container) => container.text('name') === 'flagger')
+    .flatMap((container) => [...container.items('command'), ...container.items('args')])
+    .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(word.text())?.[1] ?? '');
 };
 
 /**
@@ -79,12 +61,12 @@ const readFlaggerControllerSetting = (sources: readonly SourceObject[], flag: st
 };
 
 export const resolveFlaggerMetricsServer = (spec: SourceField, sources: readonly SourceObject[]): string =>
-  readFieldText(spec, 'metricsServer') || readFlaggerControllerSetting(sources, 'metrics-server', 'metricsServer');
+  spec.text('metricsServer') || readFlaggerControllerSetting(sources, 'metrics-server', 'metricsServer');
 
 /** Returns Flagger's mesh provider without its version suffix, or an empty string if it is unknown. */
 export const detectFlaggerMeshProvider = (spec: SourceField, sources: readonly SourceObject[]): string => {
   const configuredProvider =
-    readFieldText(spec, 'provider') || readFlaggerControllerSetting(sources, 'mesh-provider', 'meshProvider');
+    spec.text('provider') || readFlaggerControllerSetting(sources, 'mesh-provider', 'meshProvider');
   if (configuredProvider !== '') return configuredProvider.split(':')[0] ?? '';
   const ownedObjects = sources.filter((source) => isSourceOwnedBy(source, spec.source));
   const kinds = ownedObjects.map(({ type }) => type.split('.')[0]?.toLowerCase());
@@ -94,12 +76,12 @@ export const detectFlaggerMeshProvider = (spec: SourceField, sources: readonly S
   if (inferredProvider !== undefined) return inferredProvider;
   if (
     ownedObjects.some((source) =>
-      isFieldSet(getSubfield(getRootField(source), 'metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary')),
+      getRootField(source).isSet('metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary'),
     )
   )
     return 'nginx';
-  if (isFieldSet(getSubfield(spec, 'service', 'gatewayRefs'))) return 'gatewayapi';
-  return isFieldSet(getSubfield(spec, 'service', 'gateways')) ? 'istio' : '';
+  if (spec.isSet('service', 'gatewayRefs')) return 'gatewayapi';
+  return spec.isSet('service', 'gateways') ? 'istio' : '';
 };
 
 /**
@@ -107,7 +89,7 @@ export const detectFlaggerMeshProvider = (spec: SourceField, sources: readonly S
  * pkg/apis/flagger/v1beta1/canary.go.
  */
 export const getApexServiceName = (spec: SourceField): string =>
-  readFieldText(spec, 'service', 'name') || readFieldText(spec, 'targetRef', 'name');
+  spec.text('service', 'name') || spec.text('targetRef', 'name');
 
 /**
  * Returns the name of stable's Service once Flagger is removed. That is normally the Service that clients call
@@ -119,38 +101,35 @@ export const getServiceNameAfterCutover = (spec: SourceField, provider: string):
     ? `${getApexServiceName(spec)}-primary`
     : getApexServiceName(spec);
 
-const convertProviderToRoute = (spec: SourceField, provider: string): ConversionRow => {
-  const field = getSubfield(spec, 'provider');
-  if (provider === 'kubernetes') return buildConvertedFieldRow(field, '`route`');
-  if (provider === 'knative') return buildConvertedFieldRow(field, 'A Knative Service is its own route.');
+const convertProviderToRoute = (spec: SourceField, provider: string): Row => {
+  const field = spec.get('provider');
+  if (provider === 'kubernetes') return Row.converted(field, '`route`');
+  if (provider === 'knative') return Row.converted(field, 'A Knative Service is its own route.');
   if (provider === 'kuma')
-    return buildManualStepRow(
-      field,
-      "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.",
-    );
+    return Row.manual(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");
   const kind = getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider);
   const reference = getOwnProperty(ROUTE_REFERENCE_FIELDS, provider);
   if (kind === undefined)
-    return buildManualStepRow(
+    return Row.manual(
       field,
       "The sources do not name the router (Flagger's `-mesh-provider`). Without `route`, the action discovers it from the Service.",
     );
-  return mapFieldToConfig(field, {
-    route: `${kind}/${reference === undefined ? getApexServiceName(spec) : readFieldText(spec, reference, 'name')}`,
+  return Row.config(field, {
+    route: `${kind}/${reference === undefined ? getApexServiceName(spec) : spec.text(reference, 'name')}`,
   });
 };
 
-export const convertFlaggerRouting = (spec: SourceField, provider: string): readonly ConversionRow[] => {
+export const convertFlaggerRouting = (spec: SourceField, provider: string): readonly Row[] => {
   const rows = [convertProviderToRoute(spec, provider)];
   if (getOwnProperty(ROUTE_REFERENCE_FIELDS, provider) === undefined) {
     const text = 'If this object splits traffic, set `route` to `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.';
-    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildManualStepRow, text]]));
+    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', Row.manual, text]]));
   } else {
-    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildConvertedFieldRow, '`route`']]));
+    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', Row.converted, '`route`']]));
   }
   if (provider !== 'knative') {
     const service = getServiceNameAfterCutover(spec, provider);
-    rows.push(mapFieldToConfig(getSubfield(spec, 'service', 'name'), { service }));
+    rows.push(Row.config(spec.get('service', 'name'), { service }));
   }
   return rows;
 };

@@ -1,12 +1,6 @@
 // Converts the settings for reaching a metrics provider: its address, headers and TLS verification.
-import { isFieldSet, isFieldTrue, readFieldText, type SourceField } from '../read/field.ts';
-import {
-  buildConvertedFieldRow,
-  buildManualStepRow,
-  type ConversionRow,
-  mapFieldToConfig,
-  toActionsExpression,
-} from '../row.ts';
+import type { SourceField } from '../read/field.ts';
+import { Row, toActionsExpression } from '../row.ts';
 
 const IN_CLUSTER_URL_PATTERN =
   /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
@@ -28,18 +22,18 @@ export const toRunnerReachableUrl = (address: string): string | null => {
   return `service://${namespace}/${service}${path.replace(/\/$/, '')}`;
 };
 
-export const convertPrometheusAddress = (field: SourceField, address: string = readFieldText(field)): ConversionRow => {
+export const convertPrometheusAddress = (field: SourceField, address: string = field.text()): Row => {
   const prometheus = toRunnerReachableUrl(address);
-  if (prometheus !== null) return mapFieldToConfig(field, { prometheus });
+  if (prometheus !== null) return Row.config(field, { prometheus });
   const why = /[@?]/.test(address)
     ? 'The URL may contain credentials'
     : 'The sources do not show how a runner can reach Prometheus';
   const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
-  return { ...buildManualStepRow(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
+  return { ...Row.manual(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
 };
 
-export const buildPrometheusHeadersRow = (field: SourceField): ConversionRow => ({
-  ...buildManualStepRow(
+export const buildPrometheusHeadersRow = (field: SourceField): Row => ({
+  ...Row.manual(
     field,
     'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.',
   ),
@@ -50,8 +44,8 @@ export const buildPrometheusHeadersRow = (field: SourceField): ConversionRow => 
  * Builds the migration report row for a setting that disables TLS verification for Prometheus. This action always
  * verifies certificates.
  */
-export const convertSkipTlsVerification = (field: SourceField): readonly ConversionRow[] => {
-  if (!isFieldSet(field)) return [];
-  if (!isFieldTrue(field)) return [buildConvertedFieldRow(field, 'Disabled.')];
-  return [buildManualStepRow(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
+export const convertSkipTlsVerification = (field: SourceField): readonly Row[] => {
+  if (!field.isSet()) return [];
+  if (!field.isTrue()) return [Row.converted(field, 'Disabled.')];
+  return [Row.manual(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
 };

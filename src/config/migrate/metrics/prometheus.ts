@@ -1,6 +1,6 @@
 import { problem } from '../../../base/util/units.ts';
 import { formatBacktickList } from '../../text/words.ts';
-import { buildChangedBehaviourRow, buildConvertedFieldRow, type ConfigValues, type ConversionRow } from '../row.ts';
+import { type ConfigValues, Row } from '../row.ts';
 import { convertRatioToErrorCounters } from './error-ratio.ts';
 import {
   isRangeSensitiveQuery,
@@ -51,7 +51,7 @@ const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMet
 const restoreOriginalQueryRange = (query: string, range: string | undefined): string =>
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
-const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): ConversionRow => {
+const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Row => {
   const { name, field, limits, timingConfig, range, series } = metric;
   const query = restoreOriginalQueryRange(sourceQuery, range);
   const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
@@ -62,10 +62,10 @@ const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Con
     ...timingConfig,
     ...buildDryRunConfig(metric),
   }));
-  if (isSingleSeries || series !== undefined) return buildConvertedFieldRow(field, '`query`', { metrics });
+  if (isSingleSeries || series !== undefined) return Row.converted(field, '`query`', { metrics });
   const severalSeriesNote =
     'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
-  return buildChangedBehaviourRow(field, severalSeriesNote, { metrics });
+  return Row.changed(field, severalSeriesNote, { metrics });
 };
 
 const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null =>
@@ -75,10 +75,7 @@ const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null 
  * Converts a threshold on the ratio canary/stable to `max-decrease` and `max-increase`. Returns null for any other
  * query. A ratio of two totals is not converted either, because it changes with the canary weight.
  */
-const convertCanaryToStableRatio = (
-  metric: ThresholdMetric,
-  { names }: MetricConversionContext,
-): ConversionRow | null => {
+const convertCanaryToStableRatio = (metric: ThresholdMetric, { names }: MetricConversionContext): Row | null => {
   const { name, field, query, limits, timingConfig, range } = metric;
   const { min, max } = limits;
   const root = stripParentheses(parseRootExpression(query));
@@ -106,7 +103,7 @@ const convertCanaryToStableRatio = (
       ...buildDryRunConfig(metric),
     },
   ];
-  return buildChangedBehaviourRow(
+  return Row.changed(
     field,
     `The ratio of canary to stable is now ${formatBacktickList(Object.keys(keys))}, on one query for both versions.`,
     { metrics },
@@ -132,19 +129,19 @@ export const convertPrometheusMetric = (
   if (series === 'any' && Object.keys(limits).length > 1 && !isSingleSeriesQuery(query))
     return problem('it passes if any series is within a range. Rewrite the query to return one value');
 
-  const rows: ConversionRow[] = [];
+  const rows: Row[] = [];
   const counterConfig = convertRatioToErrorCounters(query, limits);
   if (counterConfig === null) {
     rows.push(convertToQueryMetric(query, metric));
   } else {
     const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
     const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
-    rows.push(buildChangedBehaviourRow(field, text, { metrics }));
+    rows.push(Row.changed(field, text, { metrics }));
   }
   if (replacedLabels.length > 0) {
     const text = `The query now selects each version by pod or workload instead of ${formatBacktickList(replacedLabels)}. The plan checks that your series have that label.`;
-    rows.push(buildChangedBehaviourRow(field, text));
+    rows.push(Row.changed(field, text));
   }
-  if (includedStable) rows.push(buildChangedBehaviourRow(field, NARROWED_TO_CANARY_NOTE));
+  if (includedStable) rows.push(Row.changed(field, NARROWED_TO_CANARY_NOTE));
   return validateConvertedMetric(rows, conversionContext);
 };

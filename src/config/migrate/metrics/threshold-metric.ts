@@ -4,7 +4,7 @@ import { validateGeneratedConfig } from '../print/check.ts';
 import { mergeConversionRowsIntoConfig } from '../print/merge-rows.ts';
 import type { SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
-import { buildManualStepRow, type ConfigValues, type ConversionRow, markConversionRowAsRemark } from '../row.ts';
+import { type ConfigValues, Row } from '../row.ts';
 import { convertPrometheusAddress } from './connection.ts';
 import type { CanaryIdentifiers } from './version-selectors.ts';
 
@@ -13,7 +13,7 @@ export type ThresholdRange = { readonly min?: number; readonly max?: number };
 export const formatPercentSetting = (percent: number): string => `${Number(percent.toFixed(6))}%`;
 
 /** The report rows of a converted metric, or the reason why it cannot be converted. */
-export type MetricConversion = Result<readonly ConversionRow[], string>;
+export type MetricConversion = Result<readonly Row[], string>;
 
 /** A metric with one value that is checked against thresholds, as in Flagger and Argo Rollouts. */
 export interface ThresholdMetric {
@@ -53,7 +53,7 @@ export const buildDryRunConfig = ({ isDryRun }: Pick<ThresholdMetric, 'isDryRun'
 
 /** Validates one converted metric on its own, so that an invalid metric does not discard the others. */
 export const validateConvertedMetric = (
-  rows: readonly ConversionRow[],
+  rows: readonly Row[],
   { migrationContext, names }: MetricConversionContext,
 ): MetricConversion => {
   const { config, inputs } = mergeConversionRowsIntoConfig(rows);
@@ -65,24 +65,20 @@ export const validateConvertedMetric = (
 export const NARROWED_TO_CANARY_NOTE =
   "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
 
-export const buildSkippedMetricRow = (field: SourceField, name: string, why: string): ConversionRow =>
-  buildManualStepRow(field, `The metric \`${name}\` is not converted, because ${why}.`);
+export const buildSkippedMetricRow = (field: SourceField, name: string, why: string): Row =>
+  Row.manual(field, `The metric \`${name}\` is not converted, because ${why}.`);
 
 /**
  * Adds `preset: auto` if no metric or check could be converted, so that a release does not lose its analysis. `address`
  * is the Prometheus URL to use if none is configured yet.
  */
-export const withFallbackMetricsPreset = (
-  field: SourceField,
-  rows: readonly ConversionRow[],
-  address = '',
-): readonly ConversionRow[] => {
+export const withFallbackMetricsPreset = (field: SourceField, rows: readonly Row[], address = ''): readonly Row[] => {
   const { config, inputs } = mergeConversionRowsIntoConfig(rows);
   if ('metrics' in config || 'checks' in config) return rows;
   const text =
     'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
   const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
-  const fallbackRows = [buildManualStepRow(field, text, { metrics: [{ preset: 'auto' }] })];
+  const fallbackRows = [Row.manual(field, text, { metrics: [{ preset: 'auto' }] })];
   if (!hasAddress) fallbackRows.push(convertPrometheusAddress(field, address));
-  return [...rows, ...fallbackRows.map(markConversionRowAsRemark)];
+  return [...rows, ...fallbackRows.map(Row.remark)];
 };

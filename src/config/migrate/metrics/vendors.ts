@@ -3,14 +3,7 @@ import { hasPerVersionPlaceholder } from '../../metrics/syntax.ts';
 import { isDnsSubdomain } from '../../text/names.ts';
 import { formatBacktickList } from '../../text/words.ts';
 import { getOwnProperty, type SourceField } from '../read/field.ts';
-import {
-  buildChangedBehaviourRow,
-  buildManualStepRow,
-  type ConversionRow,
-  markConversionRowAsRemark,
-  type StepInputValues,
-  toActionsExpression,
-} from '../row.ts';
+import { Row, type StepInputValues, toActionsExpression } from '../row.ts';
 import { toRunnerReachableUrl } from './connection.ts';
 import {
   buildDryRunConfig,
@@ -165,11 +158,11 @@ export const convertVendorMetric = (
     metric.query.includes(name),
   );
   const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
-  const rows: ConversionRow[] = [{ ...buildChangedBehaviourRow(metric.field, text, { metrics }), inputs }];
-  if (includedStable) rows.push(buildChangedBehaviourRow(metric.field, NARROWED_TO_CANARY_NOTE));
+  const rows: Row[] = [{ ...Row.changed(metric.field, text, { metrics }), inputs }];
+  if (includedStable) rows.push(Row.changed(metric.field, NARROWED_TO_CANARY_NOTE));
   if (secrets.length > 0) {
     const secretsNote = `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`;
-    rows.push(markConversionRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
+    rows.push(Row.remark(Row.manual(provider.field, secretsNote)));
   }
   return validateConvertedMetric(rows, conversionContext);
 };

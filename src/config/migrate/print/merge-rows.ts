@@ -7,7 +7,7 @@ import type { Json } from '../../../base/util/units.ts';
 import { INPUTS } from '../../inputs/inputs.ts';
 import type { AdapterCatalog } from '../../release/routes.ts';
 import { formatBacktickList } from '../../text/words.ts';
-import { buildManualStepRow, type ConfigValues, type ConversionRow, type StepInputValues } from '../row.ts';
+import { type ConfigValues, Row, type StepInputValues } from '../row.ts';
 import { GENERATED_CONFIG_PATH, validateGeneratedConfig } from './check.ts';
 
 /** The content of the config file, and the inputs of the workflow step. */
@@ -17,17 +17,17 @@ interface MergedSettings {
 }
 
 export interface ValidatedRows {
-  readonly rows: readonly ConversionRow[];
+  readonly rows: readonly Row[];
   /** The merged config file and step inputs. Null if the converted settings are not a valid configuration. */
   readonly settings: MergedSettings | null;
   readonly warnings: readonly string[];
 }
 
-const getConversionRowSettings = (row: ConversionRow): ConfigValues => ({ ...row.config, ...row.inputs });
+const getConversionRowSettings = (row: Row): ConfigValues => ({ ...row.config, ...row.inputs });
 
-const toManualStepRow = (row: ConversionRow, text: string): ConversionRow => ({
+const toManualStepRow = (row: Row, text: string): Row => ({
   ...row,
-  ...buildManualStepRow(row.field, text),
+  ...Row.manual(row.field, text),
   inputs: {},
 });
 
@@ -35,7 +35,7 @@ const toManualStepRow = (row: ConversionRow, text: string): ConversionRow => ({
  * Keeps the first value of each setting, and reports later fields with a different value as manual steps. Flagger and
  * Argo Rollouts allow some values per metric or step, where this action has one per release.
  */
-const withoutConflictingSettings = (rows: readonly ConversionRow[]): readonly ConversionRow[] => {
+const withoutConflictingSettings = (rows: readonly Row[]): readonly Row[] => {
   const firstValues = new Map<string, Json>();
   return rows.map((row) => {
     const scalarEntries = Object.entries(getConversionRowSettings(row)).filter(([, value]) => !Array.isArray(value));
@@ -56,8 +56,8 @@ const withoutConflictingSettings = (rows: readonly ConversionRow[]): readonly Co
  * Flagger or Argo Rollouts may split traffic on several kinds of router at once, but this action uses only one. The
  * first router is kept.
  */
-const withSingleRouter = (rows: readonly ConversionRow[], { routeKinds }: AdapterCatalog): readonly ConversionRow[] => {
-  const findRowRouter = ({ config = {} }: ConversionRow): string | undefined =>
+const withSingleRouter = (rows: readonly Row[], { routeKinds }: AdapterCatalog): readonly Row[] => {
+  const findRowRouter = ({ config = {} }: Row): string | undefined =>
     routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
   const firstRouter = rows.map(findRowRouter).find((router) => router !== undefined);
   const text = `Not converted. A rollout uses one router, here \`${firstRouter}\`. Requests through this route stay on stable. See the plan for what that requires.`;
@@ -97,7 +97,7 @@ const withoutMetricLanguage = (config: ConfigValues): ConfigValues => {
   return { ...config, metrics: metrics.map(({ language: _, ...metric }) => metric) };
 };
 
-export const mergeConversionRowsIntoConfig = (rows: readonly ConversionRow[]): MergedSettings => {
+export const mergeConversionRowsIntoConfig = (rows: readonly Row[]): MergedSettings => {
   const config = mergeSettings(rows.map((row) => row.config ?? {}));
   const inputs = mergeSettings(rows.map((row) => row.inputs ?? {})) as StepInputValues;
   const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
@@ -124,7 +124,7 @@ const ESSENTIAL_SETTINGS = ['deployment', 'image', 'metrics', 'steps', 'strategy
  * setting becomes a manual step that reports the error.
  */
 export const mergeAndValidateConvertedSettings = (
-  sourceRows: readonly ConversionRow[],
+  sourceRows: readonly Row[],
   catalogue: AdapterCatalog,
 ): ValidatedRows => {
   const rows = withSingleRouter(withoutConflictingSettings(sourceRows), catalogue);
@@ -135,7 +135,7 @@ export const mergeAndValidateConvertedSettings = (
   if (issue === undefined) return { rows, settings, warnings };
   const key = getFindingSettingName(issue);
   const text = `The converted \`${key}\` would be invalid. ${issue.message}.`;
-  const setsInvalidKey = (row: ConversionRow): boolean => key in getConversionRowSettings(row);
+  const setsInvalidKey = (row: Row): boolean => key in getConversionRowSettings(row);
   if (!rows.some(setsInvalidKey))
     return {
       rows: [...rows, ...rows.slice(0, 1).map((row) => toManualStepRow(row, text))],

@@ -5,8 +5,7 @@ import { toMarkdownCodeBlock, toMarkdownInlineCode } from '../../../report/escap
 import { inlineTextToMarkdown, messageToInlineText } from '../../../report/inline.ts';
 import { findCredentialsInText } from '../../text/credentials.ts';
 import { renderCutoverScript } from '../cutover/script.ts';
-import { formatFieldLocation, formatSourceFieldPath } from '../read/field.ts';
-import type { ConversionRow, ConversionStatus } from '../row.ts';
+import type { ConversionStatus, Row } from '../row.ts';
 import type { ConvertedRelease, MigrationResult } from '../translate.ts';
 
 const SECTION_TITLES: readonly (readonly [ConversionStatus, string])[] = [
@@ -30,15 +29,15 @@ const formatMarkdownTable = (rows: readonly (readonly string[])[]): string =>
 const needsControllerCutover = ({ tool, files }: ConvertedRelease): boolean =>
   files.length > 0 && ['Flagger', 'Argo Rollouts'].includes(tool);
 
-const formatConversionRowSourceLocation = ({ field }: ConversionRow): string =>
-  `${toMarkdownInlineCode(formatFieldLocation(field))} ${toMarkdownInlineCode(formatSourceFieldPath(field).replace(/^spec\./, ''))}`;
+const formatConversionRowSourceLocation = ({ field }: Row): string =>
+  `${toMarkdownInlineCode(field.formatLocation())} ${toMarkdownInlineCode(field.formatPath().replace(/^spec\./, ''))}`;
 
 /**
  * Groups the migration report's rows of one status by their note, in file order. Fields with the same note share one
  * table row.
  */
 const groupConversionRowsByNote = (
-  rows: readonly ConversionRow[],
+  rows: readonly Row[],
   status: ConversionStatus,
 ): readonly (readonly [note: string, places: readonly string[]])[] => {
   const locationsWithNotes = new Set(
@@ -46,7 +45,7 @@ const groupConversionRowsByNote = (
   );
   const sortedRows = rows
     .filter((row) => row.status === status && !locationsWithNotes.has(formatConversionRowSourceLocation(row)))
-    .sort((a, b) => formatFieldLocation(a.field).localeCompare(formatFieldLocation(b.field), 'en', { numeric: true }));
+    .sort((a, b) => a.field.formatLocation().localeCompare(b.field.formatLocation(), 'en', { numeric: true }));
   return [...Map.groupBy(sortedRows, (row) => row.text)].map(([note, noteRows]) => [
     note,
     [...new Set(noteRows.map(formatConversionRowSourceLocation))],
@@ -58,7 +57,7 @@ const groupConversionRowsByNote = (
  * are none.
  */
 const renderConversionRowsWithStatus = (
-  rows: readonly ConversionRow[],
+  rows: readonly Row[],
   status: ConversionStatus,
   isForLog: boolean,
 ): string | null => {
@@ -106,9 +105,7 @@ const renderCutoverSection = (migration: ConvertedRelease): readonly string[] =>
 
 const renderConvertedRelease = (migration: ConvertedRelease, isForLog: boolean): string => {
   const { name, tool, field, files, warnings } = migration;
-  const blocks = [
-    `### ${toMarkdownInlineCode(name)} from ${tool}, ${toMarkdownInlineCode(formatFieldLocation(field))}`,
-  ];
+  const blocks = [`### ${toMarkdownInlineCode(name)} from ${tool}, ${toMarkdownInlineCode(field.formatLocation())}`];
   if (files.length === 0) blocks.push('⛔ This release cannot be converted as it is.');
   for (const file of files) blocks.push(toMarkdownInlineCode(file.path), toMarkdownCodeBlock(file.text, 'yaml'));
   for (const warning of warnings) blocks.push(`⚠️ ${toMarkdownProse(warning)}`);

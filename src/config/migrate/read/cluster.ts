@@ -11,7 +11,7 @@ import {
 import type { CallProblem, CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { getCanaryAnalysisField } from '../flagger/canary.ts';
 import type { MigrationSources } from '../translate.ts';
-import { getSpecField, getSubfield, listFieldItems, readFieldText, type SourceObject } from './field.ts';
+import { getSpecField, type SourceObject } from './field.ts';
 import {
   ALERT_PROVIDER_KIND,
   ANALYSIS_TEMPLATE_KIND,
@@ -71,12 +71,12 @@ const createKindLister =
 const listReferencedNamespaces = (canary: SourceObject): readonly string[] => {
   const analysis = getCanaryAnalysisField(getSpecField(canary));
   const references = [
-    ...listFieldItems(getSubfield(analysis, 'metrics')).map((metric) => getSubfield(metric, 'templateRef')),
-    ...listFieldItems(getSubfield(analysis, 'alerts')).map((alert) => getSubfield(alert, 'providerRef')),
+    ...analysis.items('metrics').map((metric) => metric.get('templateRef')),
+    ...analysis.items('alerts').map((alert) => alert.get('providerRef')),
   ];
   return references
-    .filter((reference) => readFieldText(reference, 'name') !== '')
-    .map((reference) => readFieldText(reference, 'namespace') || (canary.namespace ?? ''));
+    .filter((reference) => reference.text('name') !== '')
+    .map((reference) => reference.text('namespace') || (canary.namespace ?? ''));
 };
 
 const flattenListedObjects = (listings: readonly KindListing[]): readonly SourceObject[] =>

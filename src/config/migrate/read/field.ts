@@ -18,14 +18,80 @@ export interface SourceObject {
   readonly findLine: (path: SourceFieldPath) => number | null;
 }
 
-/** A field of a source object, with its path. The field need not exist, in which case `value` is undefined. */
-export interface SourceField {
+/**
+ * A field of a source object, with its path. The field need not exist, in which case `value` is undefined. A method
+ * that is given a `path` reads the nested field at that path instead.
+ */
+export class SourceField {
   readonly source: SourceObject;
   readonly path: SourceFieldPath;
   readonly value: unknown;
+
+  constructor(source: SourceObject, path: SourceFieldPath, value: unknown) {
+    this.source = source;
+    this.path = path;
+    this.value = value;
+  }
+
+  get key(): string {
+    return String(this.path.at(-1) ?? '');
+  }
+
+  get(...path: SourceFieldPath): SourceField {
+    return new SourceField(this.source, [...this.path, ...path], path.reduce(getChildValue, this.value));
+  }
+
+  isSet(...path: SourceFieldPath): boolean {
+    const { value } = this.get(...path);
+    return value !== undefined && value !== null;
+  }
+
+  /** Lists the items of a list. Any other value has none. */
+  items(...path: SourceFieldPath): readonly SourceField[] {
+    return asArray(this.get(...path).value).map((_, index) => this.get(...path, index));
+  }
+
+  /** Lists the fields of a map, or the items of a list. */
+  children(...path: SourceFieldPath): readonly SourceField[] {
+    const field = this.get(...path);
+    return isRecord(field.value) ? Object.keys(field.value).map((key) => field.get(key)) : field.items();
+  }
+
+  /** Returns a scalar field as trimmed text, or an empty string if the field is missing or not a scalar. */
+  text(...path: SourceFieldPath): string {
+    const { value } = this.get(...path);
+    return ['string', 'number', 'boolean'].includes(typeof value) ? String(value).trim() : '';
+  }
+
+  number(...path: SourceFieldPath): number | null {
+    return parseFiniteNumber(this.text(...path));
+  }
+
+  /** `yes` and `on` also count as true, because kubectl reads YAML 1.1. */
+  isTrue(...path: SourceFieldPath): boolean {
+    return /^(?:true|yes|on)$/i.test(this.text(...path));
+  }
+
+  duration(...path: SourceFieldPath): Ms | null {
+    return parseDurationOrSeconds(this.text(...path));
+  }
+
+  formatPath(): string {
+    return this.path.reduce<string>(appendKeyPath, '');
+  }
+
+  /**
+   * Formats the field's position, such as `k8s/canary.yaml:14`. An object from the cluster has no line numbers, so its
+   * kind and name are used.
+   */
+  formatLocation(): string {
+    const { source, path } = this;
+    return source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
+  }
 }
 
-export const getRootField = (source: SourceObject): SourceField => ({ source, path: [], value: source.content });
+export const getRootField = (source: SourceObject): SourceField => new SourceField(source, [], source.content);
+export const getSpecField = (source: SourceObject): SourceField => getRootField(source).get('spec');
 
 const getChildValue = (value: unknown, key: string | number): unknown =>
   typeof key === 'number' ? asArray(value)[key] : getOwnProperty(asRecord(value), key);
@@ -34,36 +100,8 @@ const getChildValue = (value: unknown, key: string | number): unknown =>
 export const getOwnProperty = <Value>(table: Readonly<Record<string, Value>>, key: string): Value | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined;
 
-export const getSubfield = (field: SourceField, ...path: SourceFieldPath): SourceField => ({
-  source: field.source,
-  path: [...field.path, ...path],
-  value: path.reduce(getChildValue, field.value),
-});
-
-export const getSpecField = (source: SourceObject): SourceField => getSubfield(getRootField(source), 'spec');
-export const isFieldSet = ({ value }: SourceField): boolean => value !== undefined && value !== null;
-export const getFieldKey = ({ path }: SourceField): string => String(path.at(-1) ?? '');
-export const listFieldItems = (field: SourceField): readonly SourceField[] =>
-  asArray(field.value).map((_, index) => getSubfield(field, index));
-
-export const listChildFields = (field: SourceField): readonly SourceField[] =>
-  isRecord(field.value) ? Object.keys(field.value).map((key) => getSubfield(field, key)) : listFieldItems(field);
-
-/** Returns a scalar field as trimmed text, or an empty string if the field is missing or not a scalar. */
-export const readFieldText = (field: SourceField, ...path: SourceFieldPath): string => {
-  const { value } = getSubfield(field, ...path);
-  return ['string', 'number', 'boolean'].includes(typeof value) ? String(value).trim() : '';
-};
-
 export const parseFiniteNumber = (text: string): number | null =>
   text.trim() !== '' && Number.isFinite(Number(text)) ? Number(text) : null;
-
-export const readFieldNumber = (field: SourceField, ...path: SourceFieldPath): number | null =>
-  parseFiniteNumber(readFieldText(field, ...path));
-
-/** `yes` and `on` also count as true, because kubectl reads YAML 1.1. */
-export const isFieldTrue = (field: SourceField, ...path: SourceFieldPath): boolean =>
-  /^(?:true|yes|on)$/i.test(readFieldText(field, ...path));
 
 /** A number without a unit means seconds, as it does in the resources that `migrate` reads. */
 export const parseDurationOrSeconds = (text: string): Ms | null => {
@@ -71,18 +109,6 @@ export const parseDurationOrSeconds = (text: string): Ms | null => {
   return duration.ok ? duration.value : null;
 };
 
-export const readFieldDuration = (field: SourceField, ...path: SourceFieldPath): Ms | null =>
-  parseDurationOrSeconds(readFieldText(field, ...path));
-
-export const formatSourceFieldPath = ({ path }: SourceField): string => path.reduce<string>(appendKeyPath, '');
-
 /** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
 export const formatSourceKindAndName = ({ type, namespace, name }: SourceObject): string =>
   `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
-
-/**
- * Formats a field's position, such as `k8s/canary.yaml:14`. An object from the cluster has no line numbers, so its kind
- * and name are used.
- */
-export const formatFieldLocation = ({ source, path }: SourceField): string =>
-  source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;

@@ -6,14 +6,7 @@ import { asRecord, asString } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ConfigFile } from '../../file.ts';
 import { findMapEntry, parseYaml, type Tree, toPlainData } from '../../text/tree.ts';
-import {
-  getRootField,
-  getSubfield,
-  listFieldItems,
-  readFieldText,
-  type SourceFieldPath,
-  type SourceObject,
-} from './field.ts';
+import { getRootField, type SourceFieldPath, type SourceObject } from './field.ts';
 
 const defineFlaggerKind = (kind: string, plural: string): ResourceKind => ({
   apiVersion: 'flagger.app/v1beta1',
@@ -222,8 +215,9 @@ export const findReferencedSource = (
 };
 
 export const isSourceOwnedBy = (source: SourceObject, owner: SourceObject): boolean =>
-  listFieldItems(getSubfield(getRootField(source), 'metadata', 'ownerReferences')).some(
-    (reference) =>
-      readFieldText(reference, 'uid') !== '' &&
-      readFieldText(reference, 'uid') === readFieldText(getRootField(owner), 'metadata', 'uid'),
-  );
+  getRootField(source)
+    .items('metadata', 'ownerReferences')
+    .some(
+      (reference) =>
+        reference.text('uid') !== '' && reference.text('uid') === getRootField(owner).text('metadata', 'uid'),
+    );

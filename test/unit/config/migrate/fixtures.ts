@@ -1,5 +1,4 @@
 import { parse, stringify } from 'yaml';
-import { formatFieldLocation, formatSourceFieldPath } from '../../../../src/config/migrate/read/field.ts';
 import { readSourcesFromFile } from '../../../../src/config/migrate/read/sources.ts';
 import type { ConversionStatus } from '../../../../src/config/migrate/row.ts';
 import {
@@ -30,7 +29,7 @@ export const formatMigrationRows = ({ migrations }: MigrationResult, status: Con
   migrations
     .flatMap(({ rows }) => rows)
     .filter((row) => row.status === status)
-    .map(({ field, text }) => `${formatFieldLocation(field)} ${formatSourceFieldPath(field)}: ${text}`)
+    .map(({ field, text }) => `${field.formatLocation()} ${field.formatPath()}: ${text}`)
     .join('\n');
 
 export const buildMigrationObject = (
