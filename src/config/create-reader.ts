@@ -18,6 +18,7 @@ import { normaliseChoiceValue, parseInputText } from './normalise-inputs.ts';
 import { normaliseYamlListInput, YAML_INPUTS } from './normalise-yaml-lists.ts';
 import type { ConfigReader, InputValue } from './reader/fields.ts';
 import type { WorkspaceFileResult } from './text/path.ts';
+import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
 import { createInputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
 import { quoteUserValue, suggestClosestName } from './text/words.ts';
 
@@ -67,7 +68,8 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
   if (file !== null) issues.push(...file.issues);
   const isFileUnreadable = fileIssue !== null || (file !== null && file.tree === null);
 
-  issues.push(...checkUnknownInputs(text));
+  const report = reportIssuesTo(issues);
+  checkUnknownInputs(text, report);
   const inputs = new Map<string, Tree | null>();
   for (const name of listSetInputNames(text).filter(isInputName))
     inputs.set(name, parseWorkflowInput(name, text.inputs[name] ?? '', issues));
@@ -78,8 +80,8 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
   return {
     getInput: (name) => values.get(name) ?? null,
     isPossiblyUnread: (name) => text.isPartial === true || isFileUnreadable || inputs.get(name) === null,
-    report: (place, message, rule = 'invalid-input') => issues.push(createConfigFinding(rule, place, message)),
-    reportIneffectiveGate: (rule, place, message) => issues.push(createConfigFinding(rule, place, message)),
+    report: (place, message, rule = 'invalid-input') => report(rule, place, message),
+    reportIneffectiveGate: report,
     warn: (rule, message) => warnings.push(downgradeToWarning(createFinding(rule, { where: '', message }))),
     readWorkspaceFile: text.readWorkspaceFile ?? (() => ({ kind: 'missing' })),
     isJobFile: text.isJobFile ?? (() => false),
@@ -132,15 +134,12 @@ const reportTypeErrors = (values: ReadonlyMap<string, InputValue>, issues: Confi
   return paths;
 };
 
-const checkUnknownInputs = (text: RawConfigText): readonly ConfigFinding[] => {
+const checkUnknownInputs = (text: RawConfigText, report: ReportIssue): void => {
   const unknownNames = [...text.unknownInputs, ...listSetInputNames(text).filter((name) => !isInputName(name))];
-  return unknownNames.map((name) =>
-    createConfigFinding(
-      'unknown-input',
-      buildWholeInputPosition(name),
-      `Unknown input ${quoteUserValue(name)}${findInputAliasAdvice(name) ?? suggestClosestName(name, INPUT_NAMES)}`,
-    ),
-  );
+  for (const name of unknownNames) {
+    const advice = findInputAliasAdvice(name) ?? suggestClosestName(name, INPUT_NAMES);
+    report('unknown-input', buildWholeInputPosition(name), `Unknown input ${quoteUserValue(name)}${advice}`);
+  }
 };
 
 const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean => a.where === b.where && a.at.path === b.at.path;

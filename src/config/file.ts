@@ -1,10 +1,12 @@
 import { type ConfigFinding, createConfigFinding } from '../base/findings/position.ts';
 import {
   applyOverrides,
+  checkEnvironmentsShape,
   ENVIRONMENTS_KEY,
   type EnvironmentOverrides,
   isSameEnvironmentName,
   readEnvironmentOverrides,
+  selectEnvironment,
 } from './fleet/environments.ts';
 import {
   checkServiceSelection,
@@ -19,6 +21,7 @@ import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
 import { findInputDefinition, INPUT_NAMES, type InputTexts } from './inputs/inputs.ts';
 import { hasUrlCredentials } from './providers/prometheus-address.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
+import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
 import {
   createInputTree,
   type MapTree,
@@ -104,20 +107,22 @@ const mergeConfigLayers = (
   isServiceOptional: boolean,
 ): ConfigFileResult => {
   const topLevel = tree.entries.filter(({ key }) => key !== ENVIRONMENTS_KEY && key !== SERVICES_KEY);
+  const issues: ConfigFinding[] = [];
+  const report = reportIssuesTo(issues);
 
+  checkEnvironmentsShape(tree, report);
+  const environments = readEnvironmentOverrides(tree);
   const environmentName = getRequestedEnvironment(inputs);
-  const environments = readEnvironmentOverrides(tree, environmentName);
-  const environmentLayer = environments.selectedEntries ?? [];
+  const selectedEntries = selectEnvironment(tree, environmentName, report);
+  const environmentLayer = selectedEntries ?? [];
   let entries = applyOverrides(topLevel, environmentLayer, text);
 
-  const services = readServicesSection(
-    tree,
-    environments.all.map(({ name }) => name),
-  );
+  const environmentNames = environments.map(({ name }) => name);
+  const services = readServicesSection(tree, environmentNames, report);
   const deployment = getRequestedDeployment(inputs, entries);
-  const selectionIssues = isServiceOptional
-    ? []
-    : checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs));
+  const issueCount = issues.length;
+  if (!isServiceOptional) checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs), report);
+  const isDeploymentMissing = deployment === '' && issues.length > issueCount;
   const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
   const serviceLayer = service?.entries ?? [];
   const serviceEnvironmentLayer =
@@ -125,20 +130,15 @@ const mergeConfigLayers = (
   entries = applyOverrides(entries, serviceLayer, text);
   entries = applyOverrides(entries, serviceEnvironmentLayer, text);
 
-  const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
+  const allowedKeys = parseAllowedConfigKeys(inputs['config-keys'] ?? '', report);
   const writtenEntries = [...topLevel, ...environmentLayer, ...serviceLayer, ...serviceEnvironmentLayer];
-  const isSelectionInvalid = environments.selectedEntries === null || (deployment === '' && selectionIssues.length > 0);
+  checkConfigKeys(writtenEntries, allowedKeys, report);
+  checkCommittedCredentials(writtenEntries, report);
+  const isSelectionInvalid = selectedEntries === null || isDeploymentMissing;
   return {
-    tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowlist.keys.includes(key)) },
-    issues: [
-      ...environments.issues,
-      ...services.issues,
-      ...selectionIssues,
-      ...allowlist.issues,
-      ...checkConfigKeys(writtenEntries, allowlist.keys),
-      ...checkCommittedCredentials(writtenEntries),
-    ],
-    environments: environments.all,
+    tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowedKeys.includes(key)) },
+    issues,
+    environments,
     services: services.all,
     service,
   };
@@ -147,15 +147,14 @@ const mergeConfigLayers = (
 const checkConfigKeys = (
   writtenEntries: readonly YamlMapEntry[],
   allowedKeys: readonly string[],
-): readonly ConfigFinding[] => {
-  const issues: ConfigFinding[] = [];
+  report: ReportIssue,
+): void => {
   for (const entry of writtenEntries) {
     const keyProblem = findMisplacedSectionProblem(entry) ?? findInvalidKeyProblem(entry);
-    if (keyProblem !== null) issues.push(createConfigFinding('invalid-config-key', entry.place, keyProblem));
+    if (keyProblem !== null) report('invalid-config-key', entry.place, keyProblem);
     else if (!allowedKeys.includes(entry.key))
-      issues.push(createConfigFinding('config-key-fixed', entry.place, describeDisallowedKey(entry.key, allowedKeys)));
+      report('config-key-fixed', entry.place, describeDisallowedKey(entry.key, allowedKeys));
   }
-  return issues;
 };
 
 const findMisplacedSectionProblem = ({ key, value }: YamlMapEntry): string | null => {
@@ -195,12 +194,12 @@ const findWrongFileTypeProblem = ({ entries }: MapTree): string | null => {
  * Credentials in the config file are reported even if an input overrides the key, because the value is committed to the
  * repository.
  */
-const checkCommittedCredentials = (entries: readonly YamlMapEntry[]): readonly ConfigFinding[] => {
+const checkCommittedCredentials = (entries: readonly YamlMapEntry[], report: ReportIssue): void => {
   const message =
     'URLs in the config file must not contain credentials. Pass the URL or `prometheus-headers` as an input, from a secret';
-  return entries
-    .filter(({ key, value }) => key === 'prometheus' && value.kind === 'scalar' && hasUrlCredentials(value.text))
-    .map(({ value }) => createConfigFinding('credentials-in-config-file', value.place, message));
+  for (const { key, value } of entries)
+    if (key === 'prometheus' && value.kind === 'scalar' && hasUrlCredentials(value.text))
+      report('credentials-in-config-file', value.place, message);
 };
 
 const findInvalidKeyProblem = (entry: YamlMapEntry): string | null => {
@@ -231,20 +230,14 @@ const listKeysToSuggest = (key: string): readonly string[] =>
  * Returns the config file keys that the `config-keys` input allows. It is an allowlist, so that inputs added in later
  * versions cannot bypass a platform team's restrictions.
  */
-const parseAllowedConfigKeys = (
-  text = '',
-): { readonly keys: readonly string[]; readonly issues: readonly ConfigFinding[] } => {
-  if (['', 'all'].includes(text.trim())) return { keys: FILE_KEY_NAMES, issues: [] };
+const parseAllowedConfigKeys = (text: string, report: ReportIssue): readonly string[] => {
+  if (['', 'all'].includes(text.trim())) return FILE_KEY_NAMES;
   const tree = createInputTree('config-keys', text);
   const names = parseNameList(tree).filter((name) => !['none', ENVIRONMENTS_KEY, SERVICES_KEY].includes(name));
-  const issues = names
-    .filter((name) => !FILE_KEY_NAMES.includes(name))
-    .map((name) =>
-      createConfigFinding(
-        'invalid-config-key',
-        tree.place,
-        `Unknown config file key ${quoteUserValue(name)}${suggestClosestName(name, FILE_KEY_NAMES)}`,
-      ),
-    );
-  return { keys: names.filter((name) => FILE_KEY_NAMES.includes(name)), issues };
+  for (const name of names) {
+    if (FILE_KEY_NAMES.includes(name)) continue;
+    const message = `Unknown config file key ${quoteUserValue(name)}${suggestClosestName(name, FILE_KEY_NAMES)}`;
+    report('invalid-config-key', tree.place, message);
+  }
+  return names.filter((name) => FILE_KEY_NAMES.includes(name));
 };

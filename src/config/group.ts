@@ -1,9 +1,4 @@
-// Reads the configuration of a step that names several Deployments. It is parsed once for each, with that Deployment's
-// overrides from `services`.
-
-import type { Finding } from '../base/findings/finding.ts';
-import { createFinding } from '../base/findings/finding.ts';
-import type { ConfigFinding } from '../base/findings/position.ts';
+import { type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { buildWholeInputPosition, createConfigFinding } from '../base/findings/position.ts';
 import { MAX_GROUP_SIZE } from '../base/model/application.ts';
 import type { Spec } from '../base/model/spec.ts';
@@ -17,6 +12,7 @@ import { readTextInput } from './reader/fields.ts';
 import { splitDeploymentList } from './reader/object-names.ts';
 import type { ConfigResult } from './result.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
+import { type ReportIssue, reportIssuesTo } from './text/reporter.ts';
 import type { Tree } from './text/tree.ts';
 
 /** These keys apply to the whole release, so `services` cannot give its Deployments different values. */
@@ -65,41 +61,38 @@ export const listDeploymentEntries = (text: RawConfigText): readonly string[] =>
 const toComparableValue = (tree: Tree | undefined): unknown =>
   tree?.kind === 'list' ? tree.items.map(toComparableValue) : tree?.kind === 'scalar' && tree.text.trim();
 
-const checkReleaseWideKeys = (readers: readonly ConfigReader[]): readonly ConfigFinding[] =>
-  RELEASE_WIDE_KEYS.flatMap((key) => {
+const checkReleaseWideKeys = (readers: readonly ConfigReader[], report: ReportIssue): void => {
+  for (const key of RELEASE_WIDE_KEYS) {
     const trees = readers.map((reader) => reader.getInput(key)?.tree);
     const values = new Set(trees.map((tree) => JSON.stringify(toComparableValue(tree))));
     const place = trees.findLast((tree) => tree !== undefined)?.place;
-    if (values.size === 1 || place === undefined) return [];
+    if (values.size === 1 || place === undefined) continue;
     const message = `\`${key}\` differs between the Deployments of this step, but applies to the whole release. Set it at the top level, or release them in separate steps`;
-    return [createConfigFinding('conflicting-inputs', place, message)];
-  });
-
-/** An input overrides the whole config file. That is easy to miss when the input is meant as a default. */
-const checkHiddenOverrides = (text: RawConfigText): readonly Finding[] => {
-  const service = text.file === null ? undefined : parseConfigFile(text.file, text.inputs).service;
-  return (service?.entries ?? [])
-    .filter(({ key }) => isKeyOverridden(key, listSetInputNames(text)))
-    .map(({ key }) =>
-      createFinding('service-override-hidden', {
-        where: key,
-        message: `\`services.${service?.name}.${key}\` has no effect, because an input of the step overrides it`,
-        advice: 'Move that input to the top level of the config file',
-      }),
-    );
+    report('conflicting-inputs', place, message);
+  }
 };
 
-const checkGroupRelease = (specs: readonly Spec[], texts: readonly RawConfigText[]): readonly ConfigFinding[] => {
-  const issues = [...checkReleaseWideKeys(texts.map(createSilentReader))];
-  const report = (message: string): void =>
-    void issues.push(createConfigFinding('invalid-name', buildWholeInputPosition('deployment'), message));
+/** An input overrides the whole config file. That is easy to miss when the input is meant as a default. */
+const checkHiddenOverrides = (text: RawConfigText, report: ReportFinding): void => {
+  const service = text.file === null ? undefined : parseConfigFile(text.file, text.inputs).service;
+  if (service === undefined) return;
+  for (const { key } of service.entries)
+    if (isKeyOverridden(key, listSetInputNames(text)))
+      report('service-override-hidden', {
+        where: key,
+        message: `\`services.${service.name}.${key}\` has no effect, because an input of the step overrides it`,
+        advice: 'Move that input to the top level of the config file',
+      });
+};
+
+const checkGroupRelease = (specs: readonly Spec[], texts: readonly RawConfigText[], report: ReportIssue): void => {
+  checkReleaseWideKeys(texts.map(createSilentReader), report);
   const lacksFiles = ({ command, application }: Spec): boolean =>
     command !== 'rollback' && application?.helm == null && !application?.apply.length;
-  if (specs.some(lacksFiles))
-    report(
-      'Several Deployments in one step need `helm` or `apply`. With `image` or `manifest`, use one job per Deployment, for example with a matrix',
-    );
-  return issues;
+  if (!specs.some(lacksFiles)) return;
+  const message =
+    'Several Deployments in one step need `helm` or `apply`. With `image` or `manifest`, use one job per Deployment, for example with a matrix';
+  report('invalid-name', buildWholeInputPosition('deployment'), message);
 };
 
 const withoutRepeats = <Item>(items: readonly Item[]): readonly Item[] => [
@@ -132,8 +125,8 @@ export const parseGroupConfig = (
   const warnings = [...withoutRepeats(results.flatMap((result) => result.warnings))];
   const issues = [...withoutRepeats(results.flatMap((result) => (result.kind === 'invalid' ? result.issues : [])))];
   if (first.kind === 'release' && group.length > 1) {
-    issues.push(...checkGroupRelease(specs, texts));
-    warnings.push(...texts.flatMap(checkHiddenOverrides));
+    checkGroupRelease(specs, texts, reportIssuesTo(issues));
+    for (const memberText of texts) checkHiddenOverrides(memberText, reportTo(warnings));
   }
   if (first.kind === 'invalid' || issues.length > 0) return { ...first, kind: 'invalid', issues, warnings };
   if (group.length < 2) return first;

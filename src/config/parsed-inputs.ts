@@ -28,7 +28,7 @@ import { type AdapterCatalog, readRouteInputEntries } from './release/routes.ts'
 import { readRolloutSteps, resolveSelectorSwitchFallback } from './release/steps.ts';
 import { readWatchdogSpec } from './release/watchdog.ts';
 import { withDefaultRule } from './text/reporter.ts';
-import { listVendorQueryWarnings, withTargetGroupLookup, withVendorApiCallCount } from './vendors/queries.ts';
+import { warnOfSuspectVendorQueries, withTargetGroupLookup, withVendorApiCallCount } from './vendors/queries.ts';
 import { readVendorConfig } from './vendors/vendor.ts';
 
 /**
@@ -151,7 +151,7 @@ const readMetricsAndProvider = (
       'store-unused',
       '`store` is unused, because no metric has `requests` and `failures`, or `query`, in its query language',
     );
-  for (const warning of listVendorQueryWarnings(metrics ?? [], provider.kind)) reader.warn(...warning);
+  warnOfSuspectVendorQueries(metrics ?? [], provider.kind, reader.warn);
   return {
     metrics: metrics && withVendorApiCallCount(metrics, provider),
     store: provider.spec && withTargetGroupLookup(provider.spec, metrics ?? []),

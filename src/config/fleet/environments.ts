@@ -1,12 +1,6 @@
-import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
-import {
-  findMapEntry,
-  type MapTree,
-  mapTreePositions,
-  type SourcePosition,
-  type Tree,
-  type YamlMapEntry,
-} from '../text/tree.ts';
+import { buildWholeInputPosition } from '../../base/findings/position.ts';
+import type { ReportIssue } from '../text/reporter.ts';
+import { findMapEntry, type MapTree, mapTreePositions, type Tree, type YamlMapEntry } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 
 export const ENVIRONMENTS_KEY = 'environments';
@@ -18,16 +12,6 @@ export interface EnvironmentOverrides {
   readonly name: string;
   /** The overriding entries, with the key paths that they would have at the top level of the config file. */
   readonly entries: readonly YamlMapEntry[];
-}
-
-export interface EnvironmentSelection {
-  readonly all: readonly EnvironmentOverrides[];
-  /**
-   * The overrides of the selected environment, or an empty list if none is selected. Null if the config file does not
-   * define the requested environment, in which case `issues` holds an error.
-   */
-  readonly selectedEntries: readonly YamlMapEntry[] | null;
-  readonly issues: readonly ConfigFinding[];
 }
 
 /**
@@ -46,52 +30,52 @@ export const toOverridesFromYamlEntry = ({ key, value }: YamlMapEntry): Environm
   return { name: key, entries: relocatedTree.kind === 'map' ? relocatedTree.entries : [] };
 };
 
-const buildInvalidEnvironmentFinding = (place: SourcePosition, message: string): ConfigFinding =>
-  createConfigFinding('invalid-environment', place, message);
-
-const checkEnvironmentsShape = (tree: Tree): readonly ConfigFinding[] => {
+/** Checks the `environments` key of the config file or of a service. */
+export const checkEnvironmentsShape = (parent: MapTree, report: ReportIssue): void => {
+  const tree = findMapEntry(parent, ENVIRONMENTS_KEY)?.value;
+  if (tree === undefined) return;
   if (tree.kind !== 'map' || tree.entries.length === 0) {
     const message = 'Expected a map of environments by name, such as `staging: { weights: 50 }`';
-    return [buildInvalidEnvironmentFinding(tree.place, message)];
+    report('invalid-environment', tree.place, message);
+    return;
   }
   if (tree.entries.length > MAX_ENVIRONMENTS) {
     const message = `Too many environments (${tree.entries.length}). The maximum is ${MAX_ENVIRONMENTS}`;
-    return [buildInvalidEnvironmentFinding(tree.place, message)];
+    report('invalid-environment', tree.place, message);
+    return;
   }
-  const issues: ConfigFinding[] = [];
   for (const [index, { key, place, value }] of tree.entries.entries()) {
     if (tree.entries.slice(0, index).some((other) => isSameEnvironmentName(other.key, key))) {
       const message = `Environment ${quoteUserValue(key)} is defined twice, with different capitalisation. Remove one`;
-      issues.push(buildInvalidEnvironmentFinding(place, message));
+      report('invalid-environment', place, message);
     } else if (value.kind !== 'map' && !isNullNode(value)) {
       const message = `Environment ${quoteUserValue(key)} must be a map of overrides, or \`{}\`. Indent the keys under its name`;
-      issues.push(buildInvalidEnvironmentFinding(place, message));
+      report('invalid-environment', place, message);
     }
   }
-  return issues;
+};
+
+/** Reads `environments` from the config file or from a service. */
+export const readEnvironmentOverrides = (parent: MapTree): readonly EnvironmentOverrides[] => {
+  const tree = findMapEntry(parent, ENVIRONMENTS_KEY)?.value;
+  return tree?.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(toOverridesFromYamlEntry) : [];
 };
 
 /**
- * Reads `environments` from the config file and selects the one called `name`, which is empty if none is requested. If
- * the file has no environments, any name is valid and only labels deployment records.
+ * Returns the overrides of the environment called `name`, which is empty if none is requested. Returns null if the
+ * config file does not define it. If the file has no environments, any name is valid and only labels deployment records.
  */
-export const readEnvironmentOverrides = (file: MapTree, name: string): EnvironmentSelection => {
-  const tree = findMapEntry(file, ENVIRONMENTS_KEY)?.value;
-  if (tree === undefined) return { all: [], selectedEntries: [], issues: [] };
-  const issues = checkEnvironmentsShape(tree);
-  const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(toOverridesFromYamlEntry) : [];
-  if (name === '') return { all: environments, selectedEntries: [], issues };
+export const selectEnvironment = (file: MapTree, name: string, report: ReportIssue): readonly YamlMapEntry[] | null => {
+  if (name === '' || findMapEntry(file, ENVIRONMENTS_KEY) === null) return [];
+  const environments = readEnvironmentOverrides(file);
   const selected = environments.find((environment) => isSameEnvironmentName(environment.name, name));
-  if (selected !== undefined) return { all: environments, selectedEntries: selected.entries, issues };
-  // If `environments` has no entries, the check above has already reported it.
-  if (environments.length === 0) return { all: environments, selectedEntries: null, issues };
+  if (selected !== undefined) return selected.entries;
+  // If `environments` has no entries, `checkEnvironmentsShape` reports it.
+  if (environments.length === 0) return null;
   const knownNames = environments.map((environment) => environment.name);
   const message = `\`${file.place.file}\` has no environment ${quoteUserValue(name)}${suggestClosestName(name, knownNames)}`;
-  return {
-    all: environments,
-    selectedEntries: null,
-    issues: [...issues, buildInvalidEnvironmentFinding(buildWholeInputPosition('environment'), message)],
-  };
+  report('invalid-environment', buildWholeInputPosition('environment'), message);
+  return null;
 };
 
 /**

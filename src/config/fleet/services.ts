@@ -1,10 +1,12 @@
 // Parses the config file's `services` key, which holds overrides for each Deployment of a monorepo.
-import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
+import { buildWholeInputPosition } from '../../base/findings/position.ts';
 import { findObjectNameProblem } from '../text/names.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
+import type { ReportIssue } from '../text/reporter.ts';
 import { findMapEntry, type MapTree, type SourcePosition, type Tree, type YamlMapEntry } from '../text/tree.ts';
 import { formatBacktickList, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import {
+  checkEnvironmentsShape,
   ENVIRONMENTS_KEY,
   type EnvironmentOverrides,
   isNullNode,
@@ -32,11 +34,7 @@ export interface ServicesSection {
   readonly all: readonly ServiceOverrides[];
   /** The position of the `services` key, or null if the config file does not have it. */
   readonly place: SourcePosition | null;
-  readonly issues: readonly ConfigFinding[];
 }
-
-const buildInvalidServiceFinding = (place: SourcePosition, message: string): ConfigFinding =>
-  createConfigFinding('invalid-service', place, message);
 
 /** Removes the kind prefix from a name such as `deployment/cart` or `ksvc/cart`. */
 const stripKindPrefix = (name: string): string =>
@@ -52,18 +50,19 @@ export const isSameDeploymentName = (a: string, b: string): boolean => stripKind
 const checkUndeclaredEnvironments = (
   serviceTree: MapTree,
   declaredEnvironments: readonly string[],
-): readonly ConfigFinding[] => {
+  report: ReportIssue,
+): void => {
   const tree = findMapEntry(serviceTree, ENVIRONMENTS_KEY)?.value;
-  return (tree?.kind === 'map' ? tree.entries : [])
-    .filter(({ key }) => !declaredEnvironments.some((name) => isSameEnvironmentName(name, key)))
-    .map(({ key, place }) => {
-      const advice =
-        declaredEnvironments.length === 0
-          ? `. Add ${quoteUserValue(`${key}: {}`)} there`
-          : suggestClosestName(key, declaredEnvironments);
-      const message = `Environment ${quoteUserValue(key)} is not in the top-level \`${ENVIRONMENTS_KEY}\`${advice}`;
-      return createConfigFinding('invalid-environment', place, message);
-    });
+  if (tree?.kind !== 'map') return;
+  for (const { key, place } of tree.entries) {
+    if (declaredEnvironments.some((name) => isSameEnvironmentName(name, key))) continue;
+    const advice =
+      declaredEnvironments.length === 0
+        ? `. Add ${quoteUserValue(`${key}: {}`)} there`
+        : suggestClosestName(key, declaredEnvironments);
+    const message = `Environment ${quoteUserValue(key)} is not in the top-level \`${ENVIRONMENTS_KEY}\`${advice}`;
+    report('invalid-environment', place, message);
+  }
 };
 
 const findServiceEntryProblem = (
@@ -87,30 +86,30 @@ const readServiceOverrides = (
   entry: YamlMapEntry,
   earlierEntries: readonly YamlMapEntry[],
   declaredEnvironments: readonly string[],
-): { readonly service: ServiceOverrides; readonly issues: readonly ConfigFinding[] } => {
+  report: ReportIssue,
+): ServiceOverrides => {
   const { name, entries } = toOverridesFromYamlEntry(entry);
   const serviceTree: MapTree = { kind: 'map', entries, place: entry.place };
-  const environments = readEnvironmentOverrides(serviceTree, '');
+  const environments = readEnvironmentOverrides(serviceTree);
   const error = findServiceEntryProblem(entry, earlierEntries);
-  const deploymentEntries = [entries, ...environments.all.map((environment) => environment.entries)]
+  const deploymentEntries = [entries, ...environments.map((environment) => environment.entries)]
     .flat()
     .filter(isDeploymentKey);
-  const issues: ConfigFinding[] = [];
-  if (error !== null) issues.push(buildInvalidServiceFinding(entry.place, error));
+  if (error !== null) report('invalid-service', entry.place, error);
   for (const { place } of deploymentEntries) {
     const message = `The key ${quoteUserValue(name)} names the Deployment. Remove \`deployment\``;
-    issues.push(buildInvalidServiceFinding({ ...place, path: SERVICES_KEY }, message));
+    report('invalid-service', { ...place, path: SERVICES_KEY }, message);
   }
-  issues.push(...environments.issues, ...checkUndeclaredEnvironments(serviceTree, declaredEnvironments));
-  const service = {
+  checkEnvironmentsShape(serviceTree, report);
+  checkUndeclaredEnvironments(serviceTree, declaredEnvironments, report);
+  return {
     name,
     entries: withoutDeploymentKey(entries).filter(({ key }) => key !== ENVIRONMENTS_KEY),
-    environments: environments.all.map((environment) => ({
+    environments: environments.map((environment) => ({
       ...environment,
       entries: withoutDeploymentKey(environment.entries),
     })),
   };
-  return { service, issues };
 };
 
 const findServicesMapProblem = (tree: Tree): string | null => {
@@ -122,35 +121,43 @@ const findServicesMapProblem = (tree: Tree): string | null => {
 };
 
 /** Reads `services` from the config file. `declaredEnvironments` holds the names of the top-level environments. */
-export const readServicesSection = (file: MapTree, declaredEnvironments: readonly string[]): ServicesSection => {
+export const readServicesSection = (
+  file: MapTree,
+  declaredEnvironments: readonly string[],
+  report: ReportIssue,
+): ServicesSection => {
   const entry = findMapEntry(file, SERVICES_KEY);
-  if (entry === null) return { all: [], place: null, issues: [] };
+  if (entry === null) return { all: [], place: null };
   const { value: tree, place } = entry;
   const error = findServicesMapProblem(tree);
-  if (error !== null || tree.kind !== 'map')
-    return { all: [], place, issues: [buildInvalidServiceFinding(tree.place, error ?? '')] };
-  const results = tree.entries.map((serviceEntry, index) =>
-    readServiceOverrides(serviceEntry, tree.entries.slice(0, index), declaredEnvironments),
+  if (error !== null || tree.kind !== 'map') {
+    report('invalid-service', tree.place, error ?? '');
+    return { all: [], place };
+  }
+  const all = tree.entries.map((serviceEntry, index) =>
+    readServiceOverrides(serviceEntry, tree.entries.slice(0, index), declaredEnvironments, report),
   );
-  return { all: results.map(({ service }) => service), place, issues: results.flatMap(({ issues }) => issues) };
+  return { all, place };
 };
 
 /**
- * Returns an error if the `deployment` input matches no entry of the config file's `services`. The error is attributed
+ * Reports an error if the `deployment` input matches no entry of the config file's `services`. The error is attributed
  * to the file, not to the input, so that `abort` still works for a service that was just removed from the file.
  */
 export const checkServiceSelection = (
   { all, place }: ServicesSection,
   deployment: string,
   isRelease: boolean,
-): readonly ConfigFinding[] => {
+  report: ReportIssue,
+): void => {
   const names = all.map(({ name }) => name);
-  if (place === null || all.length === 0 || names.some((name) => isSameDeploymentName(name, deployment))) return [];
+  if (place === null || all.length === 0 || names.some((name) => isSameDeploymentName(name, deployment))) return;
   if (deployment !== '') {
     const message = `\`${SERVICES_KEY}\` has no entry for Deployment ${quoteUserValue(stripKindPrefix(deployment))}${suggestClosestName(stripKindPrefix(deployment), names)}`;
-    return [buildInvalidServiceFinding(place, message)];
+    report('invalid-service', place, message);
+  } else if (isRelease) {
+    const namesPreview = `${formatBacktickList(names.slice(0, 5))}${names.length > 5 ? ` and ${names.length - 5} more` : ''}`;
+    const message = `\`deployment\` is missing. Set it to one of the \`${SERVICES_KEY}\` in \`${place.file}\`: ${namesPreview}`;
+    report('missing-input', buildWholeInputPosition('deployment'), message);
   }
-  const namesPreview = `${formatBacktickList(names.slice(0, 5))}${names.length > 5 ? ` and ${names.length - 5} more` : ''}`;
-  const message = `\`deployment\` is missing. Set it to one of the \`${SERVICES_KEY}\` in \`${place.file}\`: ${namesPreview}`;
-  return isRelease ? [createConfigFinding('missing-input', buildWholeInputPosition('deployment'), message)] : [];
 };

@@ -25,7 +25,7 @@ import { listQueryRewriteWarnings, normalisePromql } from './normalise-query.ts'
 import { isPodsPreset, reportInvalidPodsPresetKeys } from './pods-preset.ts';
 import { applyQuerySanityChecks } from './query-checks.ts';
 import { findPromqlProblems, type PromqlUse } from './syntax.ts';
-import { buildThresholdConversions, listUnitWarnings, reportAmbiguousUnit } from './threshold-units.ts';
+import { buildThresholdConversions, reportAmbiguousUnit, warnOfSuspectUnits } from './threshold-units.ts';
 import { readErrorRateLimits, readQueryThresholds, reportMissingLatencyBound } from './thresholds.ts';
 
 /** Maps alternative names of routers, frameworks and instrumentation to the preset that covers them. */
@@ -133,7 +133,7 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
   const isPromql = endpoint === null && context.store === null;
   const warn: ReportWarning = (rule, text) => reporter.warn(rule, `Metric ${quoteUserValue(name)}: ${text}`);
   if (isPromql) for (const text of listQueryRewriteWarnings(fields)) warn('query-normalised', text);
-  if (metric.kind !== 'preset') for (const warning of listUnitWarnings(fields)) warn(...warning);
+  if (metric.kind !== 'preset') warnOfSuspectUnits(fields, warn);
   if (endpoint !== null) return attachMetricEndpoint(metric, endpoint, fields, reporter);
   if (context.store !== null) return toVendorMetric(metric, context.store, reporter.warn);
   return applyQuerySanityChecks(metric, fields, reporter);

@@ -9,7 +9,7 @@ import {
   type QueryUnit,
   type ThresholdQuantity,
 } from '../hints/numbers.ts';
-import type { RuleWarning } from '../text/reporter.ts';
+import type { ReportWarning } from '../text/reporter.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 
@@ -49,11 +49,10 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
 };
 
 /**
- * Returns a warning for each metric threshold that was converted using a guessed unit, or whose declared `unit`
+ * Warns about each metric threshold that was converted using a guessed unit, or whose declared `unit`
  * contradicts the query.
  */
-export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] => {
-  const warnings: RuleWarning[] = [];
+export const warnOfSuspectUnits = (fields: MetricFields, warn: ReportWarning): void => {
   for (const threshold of listThresholdsWithUnits(fields, ['min', 'max', 'bound'])) {
     if (threshold.queryUnit === null) continue;
     const { unit, source, conflict } = threshold.queryUnit;
@@ -61,13 +60,12 @@ export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] =
     if (conflict !== null) {
       const verb = source === 'proved' ? 'returns' : 'appears to return';
       const message = `${conversion}. \`unit\` is ${conflict.declared.name}, but the query ${verb} ${conflict.inferred.description}. Correct \`unit\`, or use a plain number`;
-      warnings.push(['threshold-unit-conflict', message]);
+      warn('threshold-unit-conflict', message);
     } else if (source === 'guessed') {
       const message = `${conversion}, assuming that the query returns ${unit.description}. Set ${formatUnitChoices(threshold)}`;
-      warnings.push(['threshold-unit-guessed', message]);
+      warn('threshold-unit-guessed', message);
     }
   }
-  return warnings;
 };
 
 /**

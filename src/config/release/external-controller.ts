@@ -1,12 +1,13 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
 
 import { createFinding } from '../../base/findings/finding.ts';
-import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
+import type { ConfigFinding } from '../../base/findings/position.ts';
 import type { FollowedControlSpec } from '../../base/model/external-spec.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, readChoiceInput } from '../reader/fields.ts';
 import { isDeploymentInputAnArgoRollout } from '../reader/object-names.ts';
+import { reportIssuesTo } from '../text/reporter.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
 const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly InputName[]])[] = [
@@ -44,13 +45,11 @@ export const readExternalControllerSettings = (
 ): Pick<Spec, 'followed'> => {
   if (reader.hasExternalController !== true) return {};
   const foreign: ConfigFinding[] = [];
+  const report = reportIssuesTo(foreign);
   for (const [advice, names] of CONTROLLER_OWNED_INPUTS)
     for (const name of names) {
       const input = reader.getInput(name);
-      if (input !== null)
-        foreign.push(
-          createConfigFinding('input-owned-by-controller', input.tree.place, `Remove \`${name}\`. ${advice}`),
-        );
+      if (input !== null) report('input-owned-by-controller', input.tree.place, `Remove \`${name}\`. ${advice}`);
     }
   const isKindNamed =
     isDeploymentInputAnArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');

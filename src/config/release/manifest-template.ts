@@ -1,4 +1,3 @@
-import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
 import { getImageRepository } from '../../base/kube/objects/image-name.ts';
 import {
   CONTAINER_FIELDS,
@@ -10,6 +9,7 @@ import type { ImageChange } from '../../base/model/spec.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../base/util/shape.ts';
 import type { Json } from '../../base/util/units.ts';
 import { findImageProblem } from '../hints/image.ts';
+import type { ReportError } from '../text/reporter.ts';
 import type { SourcePosition } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { LocatedManifestObject } from './manifest-documents.ts';
@@ -34,16 +34,15 @@ interface ImageOverrides {
 }
 
 /**
- * Applies the `image` input to the containers of a manifest's Deployment, like `kustomize edit set image`. Also returns
+ * Applies the `image` input to the containers of a manifest's Deployment, like `kustomize edit set image`. Also reports
  * the errors that can be found without a cluster.
  */
 export const applyImagesAndCheckTemplate = (
   { content, locate }: LocatedManifestObject,
   { images, imagePlace }: ImageOverrides,
-): { readonly deployment: { readonly [member: string]: Json }; readonly issues: readonly ConfigFinding[] } => {
-  const issues: ConfigFinding[] = [];
-  const report: ReportAtPath = (path, message) =>
-    void issues.push(createConfigFinding('invalid-manifest', locate(path), message));
+  reportError: ReportError,
+): { readonly [member: string]: Json } => {
+  const report: ReportAtPath = (path, message) => reportError(locate(path), message, 'invalid-manifest');
   if (content['kind'] === 'Deployment' && content['apiVersion'] !== 'apps/v1')
     report(
       ['apiVersion'],
@@ -58,10 +57,8 @@ export const applyImagesAndCheckTemplate = (
   const names = listContainerNames(podSpec);
   if (names.main.length === 0 && Object.keys(asRecord(podSpec['containers'])).length === 0)
     report(['spec', 'template', 'spec', 'containers'], 'The pod template has no containers');
-  const imageByContainer = mapContainersToImages(
-    assignImagesByRepository(images, podSpec),
-    names,
-    (message) => void issues.push(createConfigFinding('invalid-image', imagePlace, message)),
+  const imageByContainer = mapContainersToImages(assignImagesByRepository(images, podSpec), names, (message) =>
+    reportError(imagePlace, message, 'invalid-image'),
   );
   const lists = CONTAINER_LIST_KEYS.filter((list) => podSpec[list] != null).map((list) => [
     list,
@@ -73,7 +70,7 @@ export const applyImagesAndCheckTemplate = (
     ...content,
     spec: { ...spec, template: { ...template, spec: { ...podSpec, ...Object.fromEntries(lists) } } },
   };
-  return { deployment: asRecord(copyAsJson(deployment)) as { readonly [member: string]: Json }, issues };
+  return asRecord(copyAsJson(deployment)) as { readonly [member: string]: Json };
 };
 
 interface ContainerNames {

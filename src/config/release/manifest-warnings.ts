@@ -2,32 +2,34 @@
 
 import { asArray, asRecord, asString, type UnknownRecord } from '../../base/util/shape.ts';
 import { findImageWarning } from '../hints/image.ts';
-import type { RuleWarning } from '../text/reporter.ts';
+import type { ReportWarning } from '../text/reporter.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const MAX_SHOWN_WARNINGS = 10;
 
 /**
- * Lists warnings about placeholders and suspect images in a pod template. `inputImages` are skipped, because the
+ * Warns about placeholders and suspect images in a pod template. `inputImages` are skipped, because the
  * `image` input has its own warnings. Environment variable values are never shown.
  */
-export const listPodTemplateWarnings = (
+export const warnOfSuspectPodTemplate = (
   template: UnknownRecord,
   inputImages: readonly string[],
-): readonly RuleWarning[] => {
+  report: ReportWarning,
+): void => {
   const podSpec = asRecord(template['spec']);
   const containers = [...asArray(podSpec['containers']), ...asArray(podSpec['initContainers'])].map(asRecord);
-  const warnings: RuleWarning[] = [];
+  let count = 0;
+  const warn: ReportWarning = (rule, message) => {
+    count += 1;
+    if (count <= MAX_SHOWN_WARNINGS) report(rule, message);
+  };
   for (const { image } of containers) {
     const message = typeof image === 'string' && !inputImages.includes(image) ? findImageWarning(image) : null;
-    if (message !== null) warnings.push(['image-name-suspect', message]);
+    if (message !== null) warn('image-name-suspect', message);
   }
-  for (const message of findEnvPlaceholders(containers)) warnings.push(['manifest-env-placeholder', message]);
-  for (const message of containers.flatMap(findArgumentPlaceholders))
-    warnings.push(['manifest-args-placeholder', message]);
-  for (const message of containers.flatMap(findUnresolvedEnvReferences))
-    warnings.push(['manifest-env-reference', message]);
-  return warnings.slice(0, MAX_SHOWN_WARNINGS);
+  for (const message of findEnvPlaceholders(containers)) warn('manifest-env-placeholder', message);
+  for (const message of containers.flatMap(findArgumentPlaceholders)) warn('manifest-args-placeholder', message);
+  for (const message of containers.flatMap(findUnresolvedEnvReferences)) warn('manifest-env-reference', message);
 };
 
 /**

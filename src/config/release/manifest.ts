@@ -9,7 +9,7 @@ import type { LocatedManifestObject } from './manifest-documents.ts';
 import { type ManifestFile, readManifestFileObjects } from './manifest-file.ts';
 import { type ManifestTarget, selectTargetDeployment } from './manifest-target.ts';
 import { applyImagesAndCheckTemplate, copyAsJson } from './manifest-template.ts';
-import { listPodTemplateWarnings } from './manifest-warnings.ts';
+import { warnOfSuspectPodTemplate } from './manifest-warnings.ts';
 
 /**
  * Reads `manifest` and selects the target Deployment. Returns null if the input is unset, or if the file or Deployment
@@ -24,13 +24,13 @@ export const readManifestInput = (reader: ConfigReader, target: ManifestTarget |
     return null;
   }
 
-  const { deployment, issues } = applyImagesAndCheckTemplate(selection.value, target);
-  for (const { at, message, rule } of issues) reader.report(at, message, rule);
+  const deployment = applyImagesAndCheckTemplate(selection.value, target, reader.report);
   const manifest = buildManifestSpec(file, selection.value, deployment);
 
   const inputImages = target.images.map(({ image }) => image);
-  for (const [rule, message] of listPodTemplateWarnings(getManifestPodTemplate(manifest), inputImages))
-    reader.warn(rule, `${quoteUserValue(file.path)}: ${message}`);
+  warnOfSuspectPodTemplate(getManifestPodTemplate(manifest), inputImages, (rule, message) =>
+    reader.warn(rule, `${quoteUserValue(file.path)}: ${message}`),
+  );
   return manifest;
 };
 

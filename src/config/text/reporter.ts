@@ -1,6 +1,7 @@
 // The functions with which the parsers report errors and warnings.
 
 import type { RuleId } from '../../base/findings/catalog/index.ts';
+import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
 import type { SourcePosition } from './tree.ts';
 
 /**
@@ -11,7 +12,15 @@ export type ReportError = (place: SourcePosition, message: string, rule?: RuleId
 
 export type ReportWarning = (rule: RuleId, message: string) => void;
 
-export type RuleWarning = readonly [rule: RuleId, message: string];
+/** Records an error of any rule. It is for code that runs before there is a reader, or that spans several readers. */
+export type ReportIssue = (rule: RuleId, place: SourcePosition, message: string) => void;
+
+/** Returns a `report` function that appends to `issues`. */
+export const reportIssuesTo =
+  (issues: ConfigFinding[]): ReportIssue =>
+  (rule, place, message) => {
+    issues.push(createConfigFinding(rule, place, message));
+  };
 
 export interface ConfigReporter {
   readonly report: ReportError;
@@ -20,7 +29,7 @@ export interface ConfigReporter {
    * Reports a metric that is valid but would let a bad version pass. This is an error for a release, and only a warning
    * for `command: rollback`.
    */
-  readonly reportIneffectiveGate: (rule: RuleId, place: SourcePosition, message: string) => void;
+  readonly reportIneffectiveGate: ReportIssue;
   /** Returns true if a type error was already reported at this key path. */
   readonly hasTypeError: (path: string) => boolean;
 }

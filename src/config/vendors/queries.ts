@@ -13,7 +13,7 @@ import {
 import { PLACEHOLDERS } from '../../base/model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
-import type { ReportWarning, RuleWarning } from '../text/reporter.ts';
+import type { ReportWarning } from '../text/reporter.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { ParsedVendorConfig } from './vendor.ts';
@@ -103,13 +103,13 @@ const listVendorQueries = (metric: ConfiguredMetric): readonly ProviderQuery[] =
     : [];
 };
 
-/** Lists warnings about vendor queries that are valid but probably wrong. Each warning appears once for each metric. */
-export const listVendorQueryWarnings = (
+/** Warns about vendor queries that are valid but probably wrong. Each warning appears once for each metric. */
+export const warnOfSuspectVendorQueries = (
   metrics: readonly ConfiguredMetric[],
   kind: ProviderKind,
-): readonly RuleWarning[] => {
+  warn: ReportWarning,
+): void => {
   const allQueries = metrics.flatMap(listVendorQueries);
-  const warnings: RuleWarning[] = [];
   for (const metric of metrics) {
     const ruleByMessage = new Map<string, RuleId>();
     for (const query of listVendorQueries(metric)) {
@@ -122,10 +122,8 @@ export const listVendorQueryWarnings = (
       const vendorWarning = kind.findQueryWarning?.(query, allQueries) ?? null;
       if (vendorWarning !== null) ruleByMessage.set(vendorWarning, 'vendor-query-suspect');
     }
-    for (const [message, rule] of ruleByMessage)
-      warnings.push([rule, `Metric ${quoteUserValue(metric.name)}: ${message}`]);
+    for (const [message, rule] of ruleByMessage) warn(rule, `Metric ${quoteUserValue(metric.name)}: ${message}`);
   }
-  return warnings;
 };
 
 /**

@@ -1,8 +1,7 @@
 // Plans a release of a Helm chart or of manifests, and runs the pre-flight checks for each Deployment that gets a canary.
 
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
-import type { Finding } from '../../base/findings/finding.ts';
-import { createFinding, hasErrors } from '../../base/findings/finding.ts';
+import { collectFindings, type Finding, hasErrors, type ReportFinding } from '../../base/findings/finding.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import { createObjectRef, DEPLOYMENT, formatObjectRef, SERVICE } from '../../base/kube/objects/objects.ts';
 import { describeApplicationChanges } from '../../base/model/application.ts';
@@ -94,17 +93,15 @@ export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'fin
 const applyAllowInput = (findings: readonly Finding[], { surroundings: { allow } }: Spec): readonly Finding[] =>
   withoutAllowedWarnings(downgradeAllowedErrors(findings, allow), allow);
 
-const checkMembersHaveOwnServices = (members: readonly ReadyPreflight[]): readonly Finding[] => {
+const checkMembersHaveOwnServices = (members: readonly ReadyPreflight[], report: ReportFinding): void => {
   const targets = members.map(({ plan }) => plan.target).filter(({ canaryService }) => canaryService !== null);
-  return [...Map.groupBy(targets, ({ service }) => service)]
-    .filter(([, sharers]) => sharers.length > 1)
-    .map(([service, sharers]) =>
-      createFinding('deployments-share-service', {
+  for (const [service, sharers] of Map.groupBy(targets, ({ service }) => service))
+    if (sharers.length > 1)
+      report('deployments-share-service', {
         where: 'deployment',
         message: `Service ${service} selects ${sharers.map(({ deployment }) => deployment).join(' and ')}, so their canaries cannot get separate weights`,
         advice: 'Name only one of them, or give each its own Service',
-      }),
-    );
+      });
 };
 
 /** Runs the pre-flight checks of every canary. If any is rejected, the findings of all are returned together. */
@@ -133,7 +130,7 @@ const checkCanaries = async (
   if (results.some(({ result }) => result?.kind === 'rejected'))
     return problem(mergeMemberMessages(results, prefixFindingWithDeployment));
   const members = results.flatMap(({ result }) => (result?.kind === 'ready' ? [result] : []));
-  const errors = checkMembersHaveOwnServices(members);
+  const errors = collectFindings((report) => checkMembersHaveOwnServices(members, report));
   return errors.length > 0 ? problem(errors) : ok(members);
 };
 

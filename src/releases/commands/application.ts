@@ -2,7 +2,13 @@
 // pre-flight checks, and releases that need no canary.
 
 import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
-import { createFinding, type Finding, formatNoteLine, formatWarningText } from '../../base/findings/finding.ts';
+import {
+  createFinding,
+  type Finding,
+  formatNoteLine,
+  formatWarningText,
+  reportTo,
+} from '../../base/findings/finding.ts';
 import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../../base/kube/objects/objects.ts';
 import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
 import { describeApplicationChanges } from '../../base/model/application.ts';
@@ -202,11 +208,10 @@ export const runReleaseWithoutCanary = async (
     else logWarning(formatWarningText(finding));
   }
 
+  const report = reportTo(findings);
   const reportLeftOver = (note: string): void => {
     const [message = '', ...command] = note.split('\n');
-    findings.push(
-      createFinding('application-left-over', { where: planned.plan.via, message, advice: command.join('\n') || null }),
-    );
+    report('application-left-over', { where: planned.plan.via, message, advice: command.join('\n') || null });
     logWarning(note);
   };
   const failure = await runWhileHoldingLease(input, (lockLoss) =>
