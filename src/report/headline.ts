@@ -9,7 +9,7 @@ import type { Reason } from '../base/model/reason.ts';
 import type { Rollout, StepMetric, Wait } from '../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import type { PresetFailureCause } from '../base/model/signals.ts';
-import { hasStageFlag } from '../base/model/stage-flags.ts';
+import { hasStageFlag } from '../base/model/stages.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../base/util/units.ts';
 import { formatAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';

@@ -4,7 +4,7 @@ import type { PeakResources, PlanDetails } from '../base/model/outcome.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { Plan, PlannedStep } from '../base/model/plan.ts';
-import { doesHelmRunLast } from '../base/model/serving.ts';
+import { doesHelmRunLast, isStableUpdatedInPlace } from '../base/model/serving.ts';
 import type { Target } from '../base/model/target.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import { roundOffFloatError } from '../base/promql/arithmetic.ts';
@@ -18,7 +18,6 @@ import {
 } from '../core/analysis/counting/planned-buckets.ts';
 import { computeMinStepDuration } from '../core/analysis/thresholds/query-windows.ts';
 import { formatPlanAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';
-import { isStableUpdatedInPlace } from '../core/rollout/machine/phases/in-place.ts';
 import { buildHelmOrApplyChangesSection } from './application.ts';
 import { describeConfigChanges } from './config-changes.ts';
 import { describeWhatExternalControllerRuns } from './controllers/sections.ts';

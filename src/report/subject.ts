@@ -7,12 +7,12 @@ import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import type { ContainerImage, Plan, PlannedStep } from '../base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
-import { hasStageFlag } from '../base/model/stage-flags.ts';
+import { isStableOnOldVersion } from '../base/model/serving.ts';
+import { hasStageFlag } from '../base/model/stages.ts';
 import type { Target } from '../base/model/target.ts';
 import type { VerificationLevel } from '../base/model/traffic.ts';
 import { formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../base/util/units.ts';
-import { isStableOnOldVersion } from '../core/rollout/machine/phases/in-place.ts';
 import { summariseConfigChanges } from './config-changes.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToPlain } from './inline.ts';
 

@@ -7,7 +7,7 @@ import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { Spec } from '../../base/model/spec.ts';
-import { hasStageFlag } from '../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../base/model/stages.ts';
 import type { Reporter } from '../../base/ports/reporter.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { type ReportOptions, renderJobSummary } from '../../report/comment.ts';

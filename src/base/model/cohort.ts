@@ -1,4 +1,4 @@
-import type { Rollout } from './rollout.ts';
+import type { Plan } from './plan.ts';
 import type { Target } from './target.ts';
 import type { Traffic } from './traffic.ts';
 
@@ -19,12 +19,17 @@ export const findServiceForHeaderOrCookieRoute = (target: Pick<Target, 'preview'
  * True if real users get responses from the canary under this traffic split. Mirrored and preview requests do not
  * count.
  */
-export const doesCanaryServeUsers = ({ plan }: Pick<Rollout, 'plan'>, { canary, cohort }: Traffic): boolean =>
+export const doesCanaryServeUsers = ({ plan }: { readonly plan: Plan }, { canary, cohort }: Traffic): boolean =>
   canary > 0 || (cohort !== null && routesUsersByHeaderOrCookie(plan.target));
 
 /**
  * True while the canary's request counts come from the users whom the `match` input selects by header or cookie. This
  * lasts from the start of the `match` step until the next weight is set.
  */
-export const isCountingMatchedUserTraffic = ({ plan, steps }: Pick<Rollout, 'plan' | 'steps'>): boolean =>
-  plan.steps[steps.length - 1]?.match === true;
+export const isCountingMatchedUserTraffic = ({
+  plan,
+  steps,
+}: {
+  readonly plan: Plan;
+  readonly steps: readonly unknown[];
+}): boolean => plan.steps[steps.length - 1]?.match === true;

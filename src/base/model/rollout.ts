@@ -41,79 +41,11 @@ import {
   widenSchemaType,
 } from './schema.ts';
 import { serviceProfileSchema } from './service-profile.ts';
+import { STAGE_NAMES, type StageName } from './stages.ts';
 import { weightChangesSchema } from './timeline.ts';
 import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
 
 // Types and schemas for the state of a rollout, and for the effects of its state machine.
-
-/**
- * The stages that make up the phases of a rollout. The files in `machine/phases/` define which stages each phase has,
- * and in which order. `stage-flags.ts` has the properties of each stage.
- */
-const STAGE_NAMES = [
-  // Stages of the `preparing` phase. `smoke` also runs in each step, after `shift`.
-  'claim',
-  'prepare-application',
-  'hold-autoscaler',
-  'canary-service',
-  'companions',
-  'scraped-services',
-  'pin',
-  'preview',
-  'canary',
-  'smoke',
-  'preview-ready',
-  'open-preview',
-  'watchdog',
-  'route-entry',
-  'settle',
-  'load',
-  'workflows',
-  // Stages of the `progressing` phase.
-  'scale',
-  'end-cohort',
-  'shift',
-  'bake',
-  // `recheck` also runs in the `promoting` phase, as long as automatic rollback is possible.
-  'recheck',
-  // Stages of the `promoting` phase.
-  'capacity',
-  'all-traffic',
-  'full-load',
-  'commit',
-  'read-stable',
-  'await-stable',
-  'update-stable',
-  'without-canary',
-  'without-stable',
-  'stable-ready',
-  'revert-stable',
-  'return-some',
-  'return-all',
-  'hand-over-route',
-  'hand-over-autoscaler',
-  'helm-upgrade',
-  'keep-canary',
-  'keep-capacity',
-  // Stages of the `rolling-back` phase.
-  'way-back',
-  'withdraw',
-  'hold-canary',
-  // Cleanup stages, which end both a promotion and a rollback.
-  'drain',
-  'restore-route',
-  'remove-preview',
-  'remove-canary',
-  'give-back',
-  'remove-service',
-  'remove-companions',
-  'release-autoscaler',
-  'finish-application',
-  'clean-up-application',
-  'unclaim',
-  'verify-stable',
-] as const;
-type StageName = (typeof STAGE_NAMES)[number];
 
 export type {
   EvidenceStream,

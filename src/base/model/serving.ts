@@ -3,8 +3,8 @@
 
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { isHelmPlannedLast } from './application.ts';
+import type { Observation, VersionStatus } from './observation.ts';
 import type { Plan } from './plan.ts';
-import type { Rollout, VersionStatus } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
 
 /**
@@ -27,6 +27,16 @@ export const findWhyStableServesDuringUpdate = (plan: Plan): StableTrafficCause 
 
 /** True if stable serves users during its rolling update. */
 export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findWhyStableServesDuringUpdate(plan) !== null;
+
+/** True for `promote-at: last-step` with a router. Stable is then updated while both versions have traffic. */
+export const isStableUpdatedInPlace = ({ abilities, promoteAt }: Plan): boolean =>
+  abilities.allTraffic && promoteAt === 'last-step';
+
+/**
+ * True if stable still has the pod template from the start of the rollout. A restart does not count as a new version.
+ */
+export const isStableOnOldVersion = ({ stableTemplate }: Plan, stable: VersionStatus | null | undefined): boolean =>
+  stable != null && [stable.template, stable.version].includes(stableTemplate);
 
 /**
  * Describes the router's failure if it is known to fail every request while stable has no ready pod, at any canary
@@ -52,7 +62,13 @@ export const countServingPods = (version: VersionStatus | null | undefined): num
  * Describes the router's failure if it needs a ready stable pod and the last poll showed none. Even sending all traffic
  * to the canary does not help users then. Returns null otherwise.
  */
-export const findUnmetNeedForReadyStablePod = ({ plan, observation }: Rollout): StableRequirement | null =>
+export const findUnmetNeedForReadyStablePod = ({
+  plan,
+  observation,
+}: {
+  readonly plan: Plan;
+  readonly observation: Observation | null;
+}): StableRequirement | null =>
   observation !== null && countServingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;
 
 /** True if the canary gets all traffic only after its last step, and a metric can then still roll it back. */

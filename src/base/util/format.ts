@@ -63,3 +63,5 @@ export const formatResourceAmount = (resource: string, amount: number): string =
 
 /** Returns the message of a thrown value, whether or not it is an `Error`. */
 export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;

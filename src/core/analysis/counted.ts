@@ -2,7 +2,7 @@ import { getNextTimeBucketBoundary, type TimeBuckets } from '../../base/model/bu
 import { addRouteCounts, type ScrapeReading } from '../../base/model/readings.ts';
 import type { MetricState, Rollout } from '../../base/model/rollout.ts';
 import type { Sample } from '../../base/model/sample.ts';
-import { hasStageFlag } from '../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../base/model/stages.ts';
 import { getWorkloadKind } from '../../base/model/workload-kind.ts';
 import type { Ms, VersionRole } from '../../base/util/units.ts';
 import { ALL_TRAFFIC } from '../../base/util/units.ts';

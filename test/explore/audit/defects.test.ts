@@ -16,9 +16,9 @@ const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: S
   {
     check: 'version and weight',
     name: 'the log gives twice the weight',
-    file: 'src/core/rollout/machine/describe-stages.ts',
-    find: 'traffic.wanted.canary)} (',
-    put: '2 * traffic.wanted.canary)} (',
+    file: 'src/base/model/stages.ts',
+    find: 'traffic.canary)} (',
+    put: '2 * traffic.canary)} (',
     inputs: { weights: '20' },
   },
   {

@@ -5,7 +5,7 @@ import type { ComparisonState, OpenReading, RecentReadings } from '../../../base
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
 import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';

@@ -3,7 +3,7 @@
 import type { StepTraffic } from '../../../base/model/metric.ts';
 import { REQUESTS_KEY } from '../../../base/model/readings.ts';
 import type { MetricState, MetricVerdict, Rollout } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatNumber } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { computeScrapedPodShare } from '../counting/step-traffic.ts';

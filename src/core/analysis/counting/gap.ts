@@ -3,14 +3,14 @@
 import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
-import { getStageFlags } from '../../../base/model/stage-flags.ts';
+import { getStageProperties } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { listRequestSeries } from './new-series.ts';
 
 /** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
 export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
   const { traffic, stage, steps, savedAt, committedAt } = saved;
-  const mayBeDraining = traffic.firstAt !== null && getStageFlags(stage).metrics !== 'off';
+  const mayBeDraining = traffic.firstAt !== null && getStageProperties(stage).metrics !== 'off';
   if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.wanted))) return metric;
   const findGapStart = (version: VersionRole): Ms => {
     const firstUncountedAt = metric.total[version].requests > 0 ? savedAt : (steps.at(-1)?.startedAt ?? savedAt);

@@ -8,7 +8,7 @@
 
 import type { MetricState, Observation, Rollout } from '../../../base/model/rollout.ts';
 import type { PodRequestTally, ShareMeasurement, SharePeriod } from '../../../base/model/share.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import type { PollCounts } from './counting.ts';
 import { getPodFirstSeenTime } from './increments.ts';

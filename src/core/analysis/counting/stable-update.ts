@@ -3,7 +3,7 @@
 import { FAILED_KEY, REQUESTS_KEY, sumCountsOverHttpRoutes } from '../../../base/model/readings.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type EventRate, scoreHigherRate } from '../comparison/poisson.ts';
 import { getVersionUnderTest } from '../metric-state.ts';

@@ -1,7 +1,7 @@
 import type { MeasuredSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { MetricVerdict, Rollout } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { listExpressionSelectors, parsePromql } from '../../../base/promql/expression.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import { formatNumber } from '../../../base/util/format.ts';

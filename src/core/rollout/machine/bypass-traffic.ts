@@ -2,7 +2,7 @@ import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { doSessionsStayOnStable } from '../../../base/model/sticky.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { formatNumber, formatWeight } from '../../../base/util/format.ts';

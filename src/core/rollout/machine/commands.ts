@@ -1,7 +1,7 @@
 import type { RolloutCommand } from '../../../base/model/command.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { withoutEvidence } from '../../analysis/metric-state.ts';

@@ -5,7 +5,7 @@ import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../../../base/model/serving.ts';
-import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
@@ -195,7 +195,7 @@ const restoreRouteAgain = (rollout: Rollout, now: Ms): Rollout =>
 const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
   const { phase, stage, steps, step, traffic } = rollout;
   if (phase === 'preparing') return findNextStageDefinition(rollout) === null;
-  const { stopsIfPaused } = getStageFlags(stage);
+  const { stopsIfPaused } = getStageProperties(stage);
   if (stopsIfPaused === 'before-new-step') return steps[step] === undefined;
   if (stopsIfPaused === 'below-all-traffic') return traffic.wanted.canary < ALL_TRAFFIC;
   return stopsIfPaused === 'always';

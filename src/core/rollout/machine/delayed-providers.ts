@@ -11,7 +11,7 @@ import {
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatDuration, formatTime } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { getFirstAnalysedTimeBucketStart, type MetricUpdate } from '../../analysis/counted.ts';

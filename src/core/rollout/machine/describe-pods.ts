@@ -1,6 +1,6 @@
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 
 const findCanaryFailureReason = ({ stage, observation }: Rollout): string | null =>
   hasStageFlag(stage, 'reportsCanaryStartErrors') ? (observation?.canary?.failure ?? null) : null;

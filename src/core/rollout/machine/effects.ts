@@ -1,6 +1,6 @@
 import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
 import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getRecheckDurationMs } from '../../analysis/recheck/doubt.ts';
 import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';

@@ -4,17 +4,13 @@ import { isSameImage } from '../../../base/kube/objects/image-name.ts';
 import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import { type Observation, RETRY_NEVER, type Rollout, type VersionStatus } from '../../../base/model/rollout.ts';
-import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
+import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getTimeWithoutReleaseProgressMs } from './phases/application.ts';
-import {
-  isCanaryDownAndStableUp,
-  isStableDownWithTraffic,
-  isStableOnOldVersion,
-  isStableUpdatedInPlace,
-} from './phases/in-place.ts';
+import { isCanaryDownAndStableUp, isStableDownWithTraffic } from './phases/in-place.ts';
 import { checkLoadTestFailure } from './phases/load.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
 import { findFreshObservation, type StageDefinition } from './phases/stage-definition.ts';
@@ -205,7 +201,7 @@ const checkServiceEndpoints = (
 };
 
 const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
-  if (getStageFlags(rollout.stage).metrics !== 'analysed' || rollout.undoes) return null;
+  if (getStageProperties(rollout.stage).metrics !== 'analysed' || rollout.undoes) return null;
   if (rollout.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
   const verdict = findMetricFailure(rollout, now) ?? checkPodAnalysis(rollout);
   if (verdict === null) return null;

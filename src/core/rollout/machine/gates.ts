@@ -2,11 +2,11 @@
 // rollout paused. Only a job that comes after that gate in the workflow may continue past it.
 
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
+import { isStableUpdatedInPlace, isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import type { Until } from '../../../base/model/spec.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatWeight } from '../../../base/util/format.ts';
-import { isStableDeployedByUser, isStableUpdatedInPlace } from './phases/in-place.ts';
+import { isStableDeployedByUser } from './phases/in-place.ts';
 
 export const formatUntilGate = (until: Until): string =>
   `until: ${until.kind === 'promotion' ? 'promotion' : formatWeight(until.weight)}`;

@@ -4,7 +4,7 @@ import { LOGS_METRIC_NAME, type LogsReading } from '../../../base/model/logs.ts'
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { MetricVerdict, Rollout, StepMetric, Wait } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import {
   addLogsReading,

@@ -2,7 +2,7 @@ import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Observation, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { isBaselineStep, withBaselineVerdict } from '../../analysis/comparison/baseline.ts';

@@ -3,7 +3,7 @@ import type { OomKill, PodsState } from '../../../base/model/pods-state.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Observation, Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
-import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeOomKill, findCanaryOnlyOomKill, recordOomKills } from '../../analysis/pods/oom-kills.ts';
 import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods/pods.ts';
@@ -93,7 +93,7 @@ export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
   if (pods === undefined) return false;
   // A rollback reads the pods only after the traffic has returned, so that it is not delayed.
   if (mayOomKillExplainRollback(rollout)) return stage.name === 'drain' && (pods.isDue || pods.at < stage.since);
-  if (getStageFlags(stage).metrics !== 'analysed' || !isPodAnalysisActive(rollout)) return false;
+  if (getStageProperties(stage).metrics !== 'analysed' || !isPodAnalysisActive(rollout)) return false;
   // Any poll after the last step may be the last one before automatic rollback ends.
   if (hasStageFlag(stage, 'followsLastStep')) return true;
   if (!hasStageFlag(stage, 'holdsStep')) return pods.isDue;

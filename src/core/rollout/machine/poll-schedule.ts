@@ -2,7 +2,7 @@
 
 import { isWaitingForGroup } from '../../../base/model/group.ts';
 import type { Effect, Rollout } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { isPodPollDue, needsFinalPodPoll } from './pods.ts';

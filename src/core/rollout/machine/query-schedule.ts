@@ -3,7 +3,7 @@
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { SampleRequest } from '../../../base/model/sample.ts';
-import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isBaselineStep, usesStableBaseline } from '../../analysis/comparison/baseline.ts';
 import { getMinRateWindowMs } from '../../analysis/thresholds/query-windows.ts';
@@ -58,7 +58,7 @@ const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
   const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
   if (!hasHadRequests && !isBaselineStep(rollout)) return [];
   const bypassMetrics = listMetricsForBypassTrafficQuery(rollout);
-  if (bypassMetrics.length === 0 && getStageFlags(rollout.stage).metrics === 'off') return [];
+  if (bypassMetrics.length === 0 && getStageProperties(rollout.stage).metrics === 'off') return [];
 
   const dueTimes: MetricDueTime[] = [];
   for (const spec of rollout.plan.metrics) {

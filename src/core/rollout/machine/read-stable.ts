@@ -3,8 +3,9 @@
 
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Observation, Rollout } from '../../../base/model/rollout.ts';
+import { isStableOnOldVersion } from '../../../base/model/serving.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { isStableDeployedByUser, isStableOnOldVersion } from './phases/in-place.ts';
+import { isStableDeployedByUser } from './phases/in-place.ts';
 import { findFreshObservation } from './phases/stage-definition.ts';
 import { enterStageByName } from './stage.ts';
 import { endJobWithRolloutPaused, enterTerminalPhase } from './transitions.ts';

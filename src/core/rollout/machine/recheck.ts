@@ -4,7 +4,7 @@ import type { Reason } from '../../../base/model/reason.ts';
 import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
 import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { resetMetricForNewStep, withoutEvidence } from '../../analysis/metric-state.ts';
 import { canRecheck } from '../../analysis/recheck/doubt.ts';

@@ -4,7 +4,7 @@ import type { SmokeOutcome } from '../../../base/model/checks.ts';
 import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
 import { type Effect, type Observation, RETRY_NEVER, type Rollout, type Stage } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
-import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { addWeightChange } from '../../../base/model/timeline.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { recordApplicationProgress } from './application.ts';
@@ -238,7 +238,7 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 const getStageCanaryReplicas = (rollout: Rollout): number => {
-  const { scalesCanaryFor } = getStageFlags(rollout.stage);
+  const { scalesCanaryFor } = getStageProperties(rollout.stage);
   if (scalesCanaryFor === 'all-traffic') return getCanaryReplicasForAllTraffic(rollout);
   return scalesCanaryFor === 'step' ? getCurrentStepReplicas(rollout) : 0;
 };

@@ -1,7 +1,7 @@
 import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../../base/model/rollout.ts';
-import { getStageFlags, hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { withoutRecentScrapes } from '../../analysis/comparison/comparing.ts';
 import { withUncountedGap } from '../../analysis/counting/gap.ts';
@@ -90,7 +90,7 @@ const MAX_IGNORED_GAP_MS: Ms = 20_000;
  * canary's pods are verified first, then its weight, and then the step's clock continues.
  */
 const resumeRolloutBeforePromotion = (rollout: Rollout, now: Ms): Rollout => {
-  const resumeStage = rollout.phase === 'preparing' ? undefined : getStageFlags(rollout.stage).resumesAt;
+  const resumeStage = rollout.phase === 'preparing' ? undefined : getStageProperties(rollout.stage).resumesAt;
   if (resumeStage === undefined) return rollout;
   const name = resumeStage === 'scale' && !isTrafficSplitByRouter(rollout) ? 'shift' : resumeStage;
   return { ...rollout, stage: createStageState(name, now) };

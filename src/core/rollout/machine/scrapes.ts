@@ -2,7 +2,7 @@ import { getFirstFullTimeBucketEnd } from '../../../base/model/buckets.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import {

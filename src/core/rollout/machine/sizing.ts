@@ -5,7 +5,7 @@ import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';

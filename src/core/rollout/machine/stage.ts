@@ -8,7 +8,7 @@ import type {
   StepRecord,
   TerminalPhase,
 } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
   createMetricState,

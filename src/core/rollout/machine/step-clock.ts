@@ -1,7 +1,7 @@
 // Counts how long a step has held its weight, and lists the waits that delay it.
 
 import type { Rollout, Wait } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { isTerminalPhase } from './stage.ts';

@@ -4,7 +4,7 @@ import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { getLastRecheckEnd } from '../../analysis/recheck/doubt.ts';

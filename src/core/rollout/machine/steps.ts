@@ -1,6 +1,6 @@
 import type { CountsByVersion } from '../../../base/model/metric.ts';
 import type { MetricState, RequestCounts, Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { VerificationLevel } from '../../../base/model/traffic.ts';
 import { formatTime } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';

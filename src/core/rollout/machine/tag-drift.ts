@@ -3,7 +3,7 @@
 import { isSameDigestType, isSameImageId } from '../../../base/kube/objects/image-id.ts';
 import type { ImageDigests, Observation, VersionStatus } from '../../../base/model/observation.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 
 /** Returns the platforms on which an image ran. The list is empty if they are unknown. */
 const listImagePlatforms = ({ platforms = [] }: ImageDigests, id: string): readonly string[] =>

@@ -1,11 +1,11 @@
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../../../base/model/rollout.ts';
-import { findRouterNeedForReadyStablePod } from '../../../base/model/serving.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { findRouterNeedForReadyStablePod, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isHelmUpgradeInProgress } from './phases/application.ts';
 import { type Failover, formatFailoverWarning } from './phases/failover.ts';
-import { isCanaryDownAndStableUp, isStableUpdatedInPlace, isUpdatedStableAtFault } from './phases/in-place.ts';
+import { isCanaryDownAndStableUp, isUpdatedStableAtFault } from './phases/in-place.ts';
 import { hasHaltedAfterCleanup } from './phases/verify-stable.ts';
 import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
 import { updateStepRecord } from './steps.ts';

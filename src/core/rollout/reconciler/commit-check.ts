@@ -2,7 +2,8 @@
 
 import { getCachedObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { isStableOnOldVersion, shouldPauseAtPromotion } from '../machine/phases/in-place.ts';
+import { isStableOnOldVersion } from '../../../base/model/serving.ts';
+import { shouldPauseAtPromotion } from '../machine/phases/in-place.ts';
 import type { ReconcileContext } from './context.ts';
 import { isRollbackDisabled, listCanaryServiceRefs } from './fencing.ts';
 

@@ -1,7 +1,7 @@
 import type { JournalEntry } from '../../../base/model/journal.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';
 import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';

@@ -5,7 +5,7 @@ import { isJobCheck } from '../../../base/model/checks.ts';
 import type { Effect, Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
 import type { Sample, SampleRequest } from '../../../base/model/sample.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { shouldReadDrainCounters } from '../machine/drain-counters.ts';

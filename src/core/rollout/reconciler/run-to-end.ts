@@ -5,7 +5,7 @@ import { listMembers } from '../../../base/model/group.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
-import { hasStageFlag } from '../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { PodNote } from '../../../base/ports/reporter.ts';
 import type { LockHolder, StateStore } from '../../../base/ports/state-store.ts';
 import { withMessagesOfAllMembers } from '../machine/group/view.ts';

@@ -18,10 +18,10 @@ import {
   listGitOpsOwnersOfRoutes,
   type ManagingTool,
 } from '../../../base/kube/objects/owner.ts';
+import { isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
-import { isStableUpdatedInPlace } from '../../../core/rollout/machine/phases/in-place.ts';
 import { getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';

@@ -1,12 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { rolloutSchema, type StageName } from '../../../../src/base/model/rollout.ts';
-import { getStageFlags, hasStageFlag } from '../../../../src/base/model/stage-flags.ts';
+import { getStageProperties, hasStageFlag, STAGE_NAMES, type StageName } from '../../../../src/base/model/stages.ts';
 import { helmHandoverStages } from '../../../../src/core/rollout/machine/phases/application.ts';
 import { cleanupStages } from '../../../../src/core/rollout/machine/phases/cleaning.ts';
 import { failoverStages } from '../../../../src/core/rollout/machine/phases/failover.ts';
 import { fallbackToCanaryStages } from '../../../../src/core/rollout/machine/phases/promoting.ts';
-
-const STAGE_NAMES = rolloutSchema.shape.stage.shape.name.options[0].options;
 
 const listStagesWithFlag = (flag: Parameters<typeof hasStageFlag>[1]): readonly StageName[] =>
   STAGE_NAMES.filter((name) => hasStageFlag({ name }, flag));
@@ -23,7 +20,7 @@ describe('stage flags', () => {
 
   test('a stage that measures `query` metrics also analyses them', () => {
     for (const name of listStagesWithFlag('hasConstantWeight'))
-      expect(getStageFlags({ name }).metrics, name).toBe('analysed');
+      expect(getStageProperties({ name }).metrics, name).toBe('analysed');
   });
 
   test('a rollout never reaches a failover or a fallback stage in sequence', () => {

@@ -1,8 +1,8 @@
 import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Effect, Observation, VersionStatus, WriteIntent } from '../../../../src/base/model/rollout.ts';
 import type { WriteOutcome } from '../../../../src/base/model/rollout-events.ts';
+import { isStableUpdatedInPlace } from '../../../../src/base/model/serving.ts';
 import type { BasisPoints, Ms, VersionRole } from '../../../../src/base/util/units.ts';
-import { isStableUpdatedInPlace } from '../../../../src/core/rollout/machine/phases/in-place.ts';
 import { hasCanaryBecomeStable, routeToLatestRevision } from './succession.ts';
 
 /**

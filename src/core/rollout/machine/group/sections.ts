@@ -1,7 +1,7 @@
 // Divides a rollout into numbered sections. A member of a group enters a section only when all members are ready for it.
 
-import type { Rollout, StageName } from '../../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import type { Rollout } from '../../../../base/model/rollout.ts';
+import { getStageProperties } from '../../../../base/model/stages.ts';
 import { ALL_TRAFFIC } from '../../../../base/util/units.ts';
 import { getCurrentPlannedStep } from '../phases/progressing.ts';
 
@@ -11,6 +11,7 @@ const AFTER_STEPS = FIRST_STEP + ALL_TRAFFIC + 1;
 export const SECTIONS = {
   migrations: 0,
   canaryStart: 1,
+  steps: FIRST_STEP,
   /** A member that wants to pause lets the others reach their own `until` gate, but never the promotion. */
   pause: AFTER_STEPS,
   fullLoad: AFTER_STEPS + 1,
@@ -30,9 +31,6 @@ export const SECTIONS = {
   end: AFTER_STEPS + 9,
 } as const;
 
-const FINISH_STAGES: readonly StageName[] = ['finish-application', 'clean-up-application'];
-const END_STAGES: readonly StageName[] = ['unclaim', 'verify-stable'];
-
 /** Steps are numbered by weight, because members can have different steps. An approval follows its step. */
 const getStepSection = (rollout: Rollout): number => {
   const { asked, mirror } = getCurrentPlannedStep(rollout);
@@ -40,30 +38,11 @@ const getStepSection = (rollout: Rollout): number => {
   return rollout.approval?.step === rollout.step ? section + 0.5 : section;
 };
 
-const getPromotionSection = ({ stage }: Rollout): number => {
-  if (hasStageFlag(stage, 'followsLastStep') || hasStageFlag(stage, 'isRecheck')) return SECTIONS.fullLoad;
-  if (hasStageFlag(stage, 'isPointOfNoReturn')) return SECTIONS.commit;
-  if (stage.name === 'helm-upgrade') return SECTIONS.helmUpgrade;
-  if (hasStageFlag(stage, 'isHelmHandover')) return SECTIONS.helmHandover;
-  if (hasStageFlag(stage, 'isTrafficReturn')) return SECTIONS.trafficReturn;
-  return hasStageFlag(stage, 'isCleanup') ? SECTIONS.canaryRemoval : SECTIONS.stableUpdate;
-};
-
 /** Returns the section that a member is in, or in which it has halted or paused. */
 export const getSection = (rollout: Rollout): number => {
-  const { stage } = rollout;
-  if (END_STAGES.includes(stage.name)) return SECTIONS.end;
-  if (FINISH_STAGES.includes(stage.name)) return SECTIONS.finish;
-  switch (rollout.reopensAs ?? rollout.phase) {
-    case 'preparing':
-      return stage.name === 'claim' || stage.name === 'prepare-application'
-        ? SECTIONS.migrations
-        : SECTIONS.canaryStart;
-    case 'progressing':
-      return getStepSection(rollout);
-    case 'promoting':
-      return getPromotionSection(rollout);
-    default:
-      return SECTIONS.canaryRemoval;
-  }
+  const { section } = getStageProperties(rollout.stage);
+  const phase = rollout.reopensAs ?? rollout.phase;
+  if (phase === 'progressing') return getStepSection(rollout);
+  if (phase === 'preparing' || phase === 'promoting') return SECTIONS[section];
+  return Math.max(SECTIONS[section], SECTIONS.canaryRemoval);
 };

@@ -8,7 +8,7 @@
 import { prefixWithDeployment } from '../../../../base/model/group.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../../base/model/stages.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { canUndoPromotion, isMovedPortUnderTraffic } from '../commands.ts';
 import { makeNextStateTransition } from '../decide.ts';

@@ -5,7 +5,7 @@ import type { ApplicationStep } from '../../../../base/model/application.ts';
 import type { Plan } from '../../../../base/model/plan.ts';
 import type { Rollout, StageName, WriteIntent } from '../../../../base/model/rollout.ts';
 import { doesHelmRunLast } from '../../../../base/model/serving.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../../base/model/stages.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import {
   defineStage,

@@ -2,10 +2,13 @@
 // provided that it has ready pods.
 
 import type { Rollout, VersionStatus } from '../../../../base/model/rollout.ts';
-import { countServingPods, findRouterNeedForReadyStablePod } from '../../../../base/model/serving.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import {
+  countServingPods,
+  findRouterNeedForReadyStablePod,
+  isStableUpdatedInPlace,
+} from '../../../../base/model/serving.ts';
+import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { ALL_TRAFFIC } from '../../../../base/util/units.ts';
-import { isStableUpdatedInPlace } from './in-place.ts';
 import {
   buildDesiredTraffic,
   defineStage,

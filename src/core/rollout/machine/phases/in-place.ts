@@ -1,14 +1,9 @@
-import type { Plan } from '../../../../base/model/plan.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
-import type { Rollout, VersionStatus } from '../../../../base/model/rollout.ts';
-import { countServingPods } from '../../../../base/model/serving.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import type { Rollout } from '../../../../base/model/rollout.ts';
+import { countServingPods, isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
+import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../../base/util/units.ts';
 import { getReplicasForFullLoad } from '../sizing.ts';
-
-/** True for `promote-at: last-step` with a router. Stable is then updated while both versions have traffic. */
-export const isStableUpdatedInPlace = ({ abilities, promoteAt }: Plan): boolean =>
-  abilities.allTraffic && promoteAt === 'last-step';
 
 /**
  * True if the job must end here because of `until: promotion`, and leave updating stable to the user. The canary then
@@ -23,12 +18,6 @@ export const shouldPauseAtPromotion = ({ plan, untilReached, stage }: Rollout): 
  */
 export const isStableDeployedByUser = ({ plan, untilReached, skipsSteps }: Rollout): boolean =>
   plan.conduct.until?.kind === 'promotion' && untilReached && !skipsSteps;
-
-/**
- * True if stable still has the pod template from the start of the rollout. A restart does not count as a new version.
- */
-export const isStableOnOldVersion = ({ stableTemplate }: Plan, stable: VersionStatus | null | undefined): boolean =>
-  stable != null && [stable.template, stable.version].includes(stableTemplate);
 
 /** Returns the number of canary pods that are needed to serve all traffic. */
 export const getCanaryReplicasForAllTraffic = ({ plan, observation }: Rollout): number =>

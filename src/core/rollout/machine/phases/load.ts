@@ -5,7 +5,7 @@ import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound 
 import type { Plan, PlannedStep } from '../../../../base/model/plan.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { formatDuration } from '../../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { analyseLoadTestRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/comparison/load.ts';

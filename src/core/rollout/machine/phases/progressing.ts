@@ -1,6 +1,7 @@
 import { routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
 import type { PlannedStep } from '../../../../base/model/plan.ts';
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
+import { isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
@@ -12,7 +13,7 @@ import {
   wasCanaryAnalysed,
 } from '../step-gate.ts';
 import { endCohortStage } from './cohort.ts';
-import { getCanaryReplicasForAllTraffic, isStableUpdatedInPlace } from './in-place.ts';
+import { getCanaryReplicasForAllTraffic } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
 import { recheckStage } from './recheck.ts';
 import { smokeStage } from './smoke.ts';

@@ -2,7 +2,7 @@ import { routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
 import type { Plan } from '../../../../base/model/plan.ts';
 import type { ReasonCode } from '../../../../base/model/reason.ts';
 import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { getStickyRound } from '../../../../base/model/sticky-round.ts';
 import { buildTrafficSplitFromWeight, isSameTraffic, type Traffic } from '../../../../base/model/traffic.ts';
 import { getWorkloadKind } from '../../../../base/model/workload-kind.ts';

@@ -7,7 +7,7 @@ import {
 } from '../../../../base/model/checks.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Effect, Rollout } from '../../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../../base/model/stage-flags.ts';
+import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { formatDuration } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { isZeroWeightStep } from '../step-gate.ts';

@@ -1,0 +1,503 @@
+// Every stage of the state machine, with its name, section, flags and log line. The name is saved, and must not change.
+// What a stage does, and the order of the stages, are defined in core/rollout/machine/phases/.
+import { listCopiedResources } from '../kube/objects/managed.ts';
+import { formatObjectRef } from '../kube/objects/objects.ts';
+import { formatDuration, formatPodCount, formatWeight } from '../util/format.ts';
+import { ALL_TRAFFIC } from '../util/units.ts';
+import { routesUsersByHeaderOrCookie } from './cohort.ts';
+import { describeRoutingHeaderOrCookie } from './cohort-text.ts';
+import { formatLoadRequest, LOAD_ROUND_MS } from './load.ts';
+import type { Plan } from './plan.ts';
+import { findRouterNeedForReadyStablePod, isStableOnOldVersion, isStableUpdatedInPlace } from './serving.ts';
+import type { StageFlag, StageProperties, StageStart } from './stage-properties.ts';
+import type { VerificationLevel } from './traffic.ts';
+import { describeCanaryStart } from './workload-kind.ts';
+
+const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
+  V0: 'written to the route',
+  V1: 'accepted by the router',
+  V2: 'programmed in the data plane',
+  V3: 'confirmed by metrics',
+  V4: 'confirmed by metrics',
+};
+
+const describeTrafficShift = ({ traffic, plan: { target } }: StageStart): string => {
+  if (routesUsersByHeaderOrCookie(target) && traffic.cohort !== null)
+    return `Routing requests with ${describeRoutingHeaderOrCookie(traffic.cohort)} to the canary`;
+  if (traffic.mirror > 0) return `Mirroring ${formatWeight(traffic.mirror)} of requests to the canary`;
+  if (target.selectors === undefined) return `Setting canary weight to ${formatWeight(traffic.canary)}`;
+  if (traffic.canary === 0) return `Service ${target.service} still selects stable. The canary has no users yet`;
+  return `Switching the selector of Service ${target.service} to the canary. Open connections stay on stable`;
+};
+
+const usesKedaScaledObject = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';
+
+const describeAutoscaler = ({ target }: Plan): string =>
+  target.autoscaler === null ? 'the autoscaler' : formatObjectRef(target.autoscaler.ref);
+
+const formatCopiedResources = (companions: Plan['target']['companions']): string =>
+  companions.map(({ ref }) => formatObjectRef(ref)).join(', ');
+
+export const needsCanaryScaleUp = ({ step, observation }: StageStart): boolean =>
+  (observation?.canary?.replicas ?? 0) < (step?.canaryReplicas ?? 0);
+
+const STAGES = {
+  // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
+  claim: {
+    section: 'migrations',
+    metrics: 'off',
+    precedesAutoscalerPin: true,
+    isRoutine: true,
+    describe: ({ plan }) =>
+      `Annotating the objects of ${plan.target.namespace}/${plan.target.deployment} for this rollout`,
+  },
+  'prepare-application': { section: 'migrations', metrics: 'off', precedesAutoscalerPin: true },
+  'hold-autoscaler': {
+    section: 'canaryStart',
+    metrics: 'off',
+    precedesAutoscalerPin: true,
+    describe: ({ plan }) =>
+      usesKedaScaledObject(plan)
+        ? `Pausing ${describeAutoscaler(plan)}`
+        : `Holding ${describeAutoscaler(plan)} at ${formatPodCount(plan.stableReplicas)} or more`,
+  },
+  'canary-service': {
+    section: 'canaryStart',
+    metrics: 'off',
+    isRoutine: true,
+    describe: ({ plan }) => `Creating Service ${plan.target.canaryService}`,
+  },
+  companions: {
+    section: 'canaryStart',
+    metrics: 'off',
+    describe: ({ plan }) => `Copying ${formatCopiedResources(listCopiedResources(plan.target, false))} for the canary`,
+  },
+  'scraped-services': {
+    section: 'canaryStart',
+    metrics: 'off',
+    describe: ({ plan }) =>
+      `Copying ${formatCopiedResources(listCopiedResources(plan.target, true))} so that the canary is scraped`,
+  },
+  pin: {
+    section: 'canaryStart',
+    metrics: 'off',
+    describe: ({ plan }) => `Pinning traffic to ${plan.target.succeeds?.stable}`,
+  },
+  preview: { section: 'canaryStart', metrics: 'off', describe: () => 'Starting a preview pod with the new version' },
+  canary: {
+    section: 'canaryStart',
+    metrics: 'off',
+    readsPods: true,
+    reportsCanaryStartErrors: true,
+    describe: ({ plan }) => describeCanaryStart(plan.target),
+  },
+  smoke: {
+    section: 'canaryStart',
+    metrics: 'queried',
+    needsReadyCanary: true,
+    keepsVerifiedWeight: true,
+    resumesAt: 'scale',
+    describe: ({ plan }) => `Running HTTP checks against the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
+  },
+  'preview-ready': { section: 'canaryStart', metrics: 'off', describe: () => 'Waiting for the preview pod' },
+  'open-preview': {
+    section: 'canaryStart',
+    metrics: 'off',
+    describe: ({ plan: { target } }) =>
+      target.preview === undefined
+        ? ''
+        : `Routing requests with ${describeRoutingHeaderOrCookie(target.preview.cohort)} to the preview`,
+  },
+  watchdog: {
+    section: 'canaryStart',
+    metrics: 'off',
+    describe: ({ plan }) =>
+      `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
+  },
+  'route-entry': {
+    section: 'canaryStart',
+    metrics: 'off',
+    pollsQuicklyAtStart: true,
+    describe: () => 'Canary is ready. Adding it to the route with weight 0',
+  },
+  settle: {
+    section: 'canaryStart',
+    metrics: 'off',
+    checksCanaryWhilePreparing: true,
+    needsUnchangedRoute: true,
+    isRoutine: true,
+    describe: ({ plan }) =>
+      `Waiting ${formatDuration(plan.timings.standMs)} to check that the route change is not reverted`,
+  },
+  load: {
+    section: 'canaryStart',
+    metrics: 'off',
+    checksCanaryWhilePreparing: true,
+    pollsSlowly: true,
+    describe: ({ plan }) =>
+      `Analysing the canary under load for ${formatDuration((plan.load?.rounds ?? 0) * LOAD_ROUND_MS)} before it gets traffic: ${plan.load?.requests.map(formatLoadRequest).join(', ')}`,
+  },
+  workflows: { section: 'canaryStart', metrics: 'off', checksCanaryWhilePreparing: true },
+
+  // Stages of the `progressing` phase.
+  scale: {
+    section: 'steps',
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'before-new-step',
+    scalesCanaryFor: 'step',
+    reportsCanaryStartErrors: true,
+    describe: (start) => {
+      const pods = formatPodCount(start.step?.canaryReplicas ?? 0);
+      return needsCanaryScaleUp(start) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
+    },
+  },
+  'end-cohort': {
+    section: 'steps',
+    metrics: 'analysed',
+    resetsStepCounts: true,
+    stopsIfPaused: 'before-new-step',
+    resumesAt: 'scale',
+    awaitsScrape: true,
+    describe: () => 'The `match` step is over. Removing its rule from the route',
+  },
+  shift: {
+    section: 'steps',
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    setsStepWeight: true,
+    resetsStepCounts: true,
+    resumesAt: 'scale',
+    pollsQuicklyAtStart: true,
+    readsPodsIfSplitByPods: true,
+    describe: describeTrafficShift,
+  },
+  bake: {
+    section: 'steps',
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    holdsStep: true,
+    keepsVerifiedWeight: true,
+    stopsIfPaused: 'always',
+    resumesAt: 'scale',
+    needsUnchangedRoute: true,
+    hasConstantWeight: true,
+    pollsSlowly: true,
+    logsMetricsInHeartbeat: true,
+    describe: ({ traffic, verificationLevel, step, skipsSteps }) => {
+      const verification = verificationLevel === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[verificationLevel];
+      const weightText = `Canary weight is ${formatWeight(traffic.canary)} (${verification})`;
+      if (skipsSteps) return `${weightText}. Analysing the canary once before skipping the remaining steps`;
+      return `${weightText}. Holding for ${formatDuration(step?.intervalMs ?? 0)}`;
+    },
+  },
+  recheck: {
+    section: 'fullLoad',
+    metrics: 'queried',
+    isRecheck: true,
+    isOutOfSequence: true,
+    awaitsScrape: true,
+    pollsQuicklyAtStart: true,
+    readsPodsIfSplitByPods: true,
+    hidesSuspectMetrics: true,
+    describe: ({ recheckReason }) => `Rechecking at weight 0 whether the canary is the cause. ${recheckReason}`,
+  },
+
+  // Stages of the `promoting` phase.
+  capacity: {
+    section: 'fullLoad',
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: true,
+    followsLastStep: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'below-all-traffic',
+    scalesCanaryFor: 'all-traffic',
+    reportsCanaryStartErrors: true,
+    describe: ({ endOfStepsText }) => `${endOfStepsText}. Checking that the canary has enough pods for all traffic`,
+  },
+  'all-traffic': {
+    section: 'fullLoad',
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    followsLastStep: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'always',
+    resumesAt: 'capacity',
+    pollsQuicklyAtStart: true,
+    logsMetricsInHeartbeat: true,
+    describe: ({ allTrafficText }) => `Shifting ${allTrafficText} to the canary`,
+  },
+  'full-load': {
+    section: 'fullLoad',
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: true,
+    followsLastStep: true,
+    isFullLoad: true,
+    keepsVerifiedWeight: true,
+    resetsStepCounts: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'always',
+    resumesAt: 'capacity',
+    needsUnchangedRoute: true,
+    hasConstantWeight: true,
+    awaitsScrape: true,
+    pollsSlowly: true,
+    logsMetricsInHeartbeat: true,
+    describe: () => 'Analysing the canary at full load',
+  },
+  commit: {
+    section: 'commit',
+    metrics: 'off',
+    isPointOfNoReturn: true,
+    describe: () => 'Promoting. Automatic rollback is no longer available',
+  },
+  'read-stable': {
+    section: 'stableUpdate',
+    metrics: 'queried',
+    readsPods: true,
+    awaitsUserDeploy: true,
+    isOutOfSequence: true,
+    mayFailOver: true,
+    describe: ({ plan }) => `Checking which version Deployment ${plan.target.deployment} runs`,
+  },
+  'await-stable': {
+    section: 'stableUpdate',
+    metrics: 'queried',
+    readsPods: true,
+    awaitsUserDeploy: true,
+    isOutOfSequence: true,
+    mayFailOver: true,
+    describe: ({ plan }) => `Waiting for Deployment ${plan.target.deployment} to run the analysed version`,
+  },
+  'update-stable': {
+    section: 'stableUpdate',
+    metrics: 'off',
+    followsLead: true,
+    isPartOfHelmUpgrade: true,
+    isReportedAsStableUpdate: true,
+    describe: ({ plan, traffic }) => {
+      const text = `Updating stable Deployment ${plan.target.deployment}`;
+      if (!isStableUpdatedInPlace(plan)) return text;
+      return `${text} in place, with the canary at ${formatWeight(traffic.canary)}`;
+    },
+  },
+  'without-canary': {
+    section: 'stableUpdate',
+    metrics: 'off',
+    isFailover: true,
+    isOutOfSequence: true,
+    isReportedAsStableUpdate: true,
+    describe: () => 'The canary has no ready pods. Shifting all traffic back to stable',
+  },
+  'without-stable': {
+    section: 'stableUpdate',
+    metrics: 'off',
+    isFailover: true,
+    isOutOfSequence: true,
+    describe: ({ plan }) =>
+      findRouterNeedForReadyStablePod(plan) === null
+        ? 'Stable has no ready pods. Shifting all traffic to the canary'
+        : 'Stable has no ready pods. Setting canary weight to 100%, which takes effect once a stable pod is ready',
+  },
+  'stable-ready': {
+    section: 'stableUpdate',
+    metrics: 'off',
+    readsPods: true,
+    awaitsUpdatedStable: true,
+    mayFailOver: true,
+    hidesSuspectMetrics: true,
+    isReportedAsStableUpdate: true,
+    describe: () => 'Waiting for stable to roll out',
+  },
+  'revert-stable': {
+    section: 'stableUpdate',
+    metrics: 'off',
+    followsLead: true,
+    readsPods: true,
+    isOutOfSequence: true,
+    mayFailOver: true,
+    describe: ({ observation, plan }) =>
+      observation?.stable?.isReleased === true
+        ? `Reverting Deployment ${plan.target.deployment} to the old version`
+        : `Waiting for Deployment ${plan.target.deployment} to be ready`,
+  },
+  'return-some': {
+    section: 'trafficReturn',
+    metrics: 'analysed',
+    isTrafficReturn: true,
+    isFirstTrafficReturn: true,
+    resetsStepCounts: true,
+    hasConstantWeight: true,
+    awaitsScrape: true,
+    pollsQuicklyAtStart: true,
+    logsMetricsInHeartbeat: true,
+    describe: ({ isUndoing, plan, traffic, observation }) => {
+      const stableWeight = formatWeight(ALL_TRAFFIC - traffic.canary);
+      if (isStableUpdatedInPlace(plan) && !isUndoing)
+        return `Stable is updated. Analysing it at ${stableWeight} of traffic`;
+      const versionText =
+        isUndoing && isStableOnOldVersion(plan, observation?.stable) ? ' and runs the old version' : '';
+      return `Stable is ready${versionText}. Shifting ${stableWeight} of traffic back to it`;
+    },
+  },
+  'return-all': {
+    section: 'trafficReturn',
+    metrics: 'analysed',
+    isTrafficReturn: true,
+    resetsStepCounts: true,
+    precedesDrain: true,
+    hasConstantWeight: true,
+    awaitsScrape: true,
+    pollsQuicklyAtStart: true,
+    logsMetricsInHeartbeat: true,
+    describe: () => 'Shifting all traffic back to stable',
+  },
+  'hand-over-route': {
+    section: 'helmHandover',
+    metrics: 'off',
+    isPartOfHelmUpgrade: true,
+    isHelmHandover: true,
+    describe: () => 'Stable has the new version and all traffic. Restoring the original route for Helm',
+  },
+  'hand-over-autoscaler': {
+    section: 'helmHandover',
+    metrics: 'off',
+    isPartOfHelmUpgrade: true,
+    isHelmHandover: true,
+    awaitsAutoscalerResize: true,
+  },
+  'helm-upgrade': {
+    section: 'helmUpgrade',
+    metrics: 'off',
+    isPartOfHelmUpgrade: true,
+    isHelmHandover: true,
+    followsLead: true,
+  },
+  'keep-canary': {
+    section: 'stableUpdate',
+    metrics: 'off',
+    isFallbackToCanary: true,
+    isOutOfSequence: true,
+    resetsStepCounts: true,
+    repeatsUndoneShift: true,
+    describe: ({ traffic }) =>
+      traffic.canary === ALL_TRAFFIC
+        ? 'Shifting all traffic to the canary'
+        : `Setting canary weight to ${formatWeight(traffic.canary)}, the most that its pods can serve`,
+  },
+  'keep-capacity': {
+    section: 'stableUpdate',
+    metrics: 'off',
+    readsPods: true,
+    isFallbackToCanary: true,
+    isOutOfSequence: true,
+    scalesCanaryFor: 'all-traffic',
+    describe: () => 'Scaling the canary for all traffic',
+  },
+
+  // Stages of the `rolling-back` phase.
+  'way-back': {
+    section: 'canaryRemoval',
+    metrics: 'queried',
+    rollsBackTraffic: true,
+    resetsStepCounts: true,
+    precedesDrain: true,
+    repeatsUndoneShift: true,
+    readsPodsIfSplitByPods: true,
+    hidesSuspectMetrics: true,
+    describe: ({ plan, hasHadTraffic }) =>
+      plan.abilities.unit === 'pods' && hasHadTraffic
+        ? 'Shifting all traffic back to stable. Scaling the canary to 0 and waiting for its pods to terminate'
+        : 'Shifting all traffic back to stable',
+  },
+  withdraw: {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    describe: ({ plan }) => `Redeploying the old version to replace ${plan.target.canaryDeployment}`,
+  },
+  'hold-canary': {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    awaitsAutoscalerResize: true,
+    describe: ({ plan }) =>
+      `Keeping Deployment ${plan.target.canaryDeployment} for ${formatDuration(plan.conduct.holdMs)}, without traffic`,
+  },
+
+  // Cleanup stages, which end both a promotion and a rollback.
+  drain: {
+    section: 'canaryRemoval',
+    metrics: 'queried',
+    isCleanup: true,
+    keepsVerifiedWeight: true,
+    awaitsScrape: true,
+    hidesSuspectMetrics: true,
+    describe: () => 'Draining the canary',
+  },
+  'restore-route': {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    isCleanup: true,
+    describe: () => 'Restoring the original route',
+  },
+  'remove-preview': { section: 'canaryRemoval', metrics: 'off', isCleanup: true },
+  'remove-canary': {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    isCleanup: true,
+    needsRestoredRoute: true,
+    describe: ({ plan }) => `Deleting Deployment ${plan.target.canaryDeployment}`,
+  },
+  'give-back': {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    isCleanup: true,
+    needsRestoredRoute: true,
+    describe: ({ plan }) => `Restoring Deployment ${plan.target.canaryDeployment}`,
+  },
+  'remove-service': {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    isCleanup: true,
+    needsRestoredRoute: true,
+    isRoutine: true,
+    describe: ({ plan }) => `Deleting Service ${plan.target.canaryService}`,
+  },
+  'remove-companions': {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    isCleanup: true,
+    describe: ({ plan }) => `Deleting the canary's copies of ${formatCopiedResources(plan.target.companions)}`,
+  },
+  'release-autoscaler': {
+    section: 'canaryRemoval',
+    metrics: 'off',
+    isCleanup: true,
+    awaitsAutoscalerResize: true,
+    describe: ({ plan }) =>
+      usesKedaScaledObject(plan)
+        ? `Resuming ${describeAutoscaler(plan)}`
+        : `Restoring the replica limits of ${describeAutoscaler(plan)}`,
+  },
+  'finish-application': { section: 'finish', metrics: 'off', isCleanup: true },
+  'clean-up-application': { section: 'finish', metrics: 'off', isCleanup: true },
+  unclaim: {
+    section: 'end',
+    metrics: 'off',
+    isCleanup: true,
+    isRoutine: true,
+    describe: () => "Removing this rollout's annotations",
+  },
+  'verify-stable': { section: 'end', metrics: 'off', isCleanup: true },
+} satisfies Record<string, StageProperties>;
+
+export type StageName = keyof typeof STAGES;
+export const STAGE_NAMES = Object.keys(STAGES) as [StageName, ...StageName[]];
+
+export const getStageProperties = ({ name }: { readonly name: StageName }): StageProperties => STAGES[name];
+
+export const hasStageFlag = (stage: { readonly name: StageName }, flag: StageFlag): boolean =>
+  getStageProperties(stage)[flag] === true;
