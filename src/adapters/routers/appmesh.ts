@@ -1,5 +1,4 @@
-import type { Finding } from '../../base/findings/finding.ts';
-import { createFinding } from '../../base/findings/finding.ts';
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import { findStatusCondition, isConditionTrue } from '../../base/kube/objects/conditions.ts';
 import { buildAddOperation } from '../../base/kube/objects/json-patch.ts';
 import {
@@ -14,9 +13,9 @@ import type { Target } from '../../base/model/target.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, isRecord, toCanonicalJson } from '../../base/util/shape.ts';
 import { problem } from '../../base/util/units.ts';
-import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
+import { aboutRoute, reportSplitsConnections } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
-import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
+import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildInsertAfterOperation,
@@ -132,27 +131,18 @@ const verifyVirtualRouterStatus: NonNullable<RouteAdapter['readStatus']> = (rout
     ? null
     : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${formatObjectRef(route.ref)}` };
 
-const checkVirtualRouter: NonNullable<RouteAdapter['check']> = (route, _serviceNames, isRolloutStarted) => {
-  if (isRolloutStarted) return [];
-
-  const findings: Finding[] = [];
+const checkVirtualRouter: RouteCheck = (route, _serviceNames, isRolloutStarted, report) => {
+  if (isRolloutStarted) return;
   // An App Mesh controller that has not synced the current spec would not sync a weight either.
-  if (!isSyncedToAws(route)) {
-    findings.push(
-      createRouteFinding(
-        'route-not-accepted',
-        route,
-        ' is not active. The App Mesh controller has not synced its current spec to AWS',
-        'Check that the controller is running and can reach the App Mesh control plane.',
-      ),
-    );
-  }
+  if (!isSyncedToAws(route))
+    report('route-not-accepted', {
+      ...aboutRoute(route, ' is not active. The App Mesh controller has not synced its current spec to AWS'),
+      advice: 'Check that the controller is running and can reach the App Mesh control plane.',
+    });
   const { routes } = getVirtualRouterSpec(route.object);
   const stableRules = route.rules.filter(hasStableBackend);
-  if (stableRules.some(({ index }) => findRouteProtocol(routes?.[index]) === 'tcpRoute')) {
-    findings.push(buildSplitsConnectionsFinding(route));
-  }
-  return findings;
+  if (stableRules.some(({ index }) => findRouteProtocol(routes?.[index]) === 'tcpRoute'))
+    reportSplitsConnections(route, report);
 };
 
 const virtualRouterAdapter: RouteAdapter = {
@@ -188,45 +178,48 @@ const buildVirtualNodeRef = ({ namespace }: Target, service: string | null): Obj
  */
 const CONNECTION_SETTINGS = ['listeners', 'backends', 'backendDefaults'] as const;
 
-const checkVirtualNodeSettings = (stable: KubeObject, canary: KubeObject, ref: ObjectRef): readonly Finding[] => {
+const checkVirtualNodeSettings = (
+  stable: KubeObject,
+  canary: KubeObject,
+  ref: ObjectRef,
+  report: ReportFinding,
+): void => {
   const stableSpec = getVirtualNodeSpec(stable);
   const canarySpec = getVirtualNodeSpec(canary);
   const fields = CONNECTION_SETTINGS.filter(
     (key) => toCanonicalJson(stableSpec[key] ?? null) !== toCanonicalJson(canarySpec[key] ?? null),
   );
-  if (fields.length === 0) return [];
-  return [
-    createFinding('appmesh-node-mismatch', {
-      where: formatObjectRef(ref),
-      message: `${formatObjectRef(ref)} differs from VirtualNode ${stable.metadata.name} in ${fields.join(', ')}`,
-      advice: 'Use the same settings so that both versions are comparable.',
-    }),
-  ];
+  if (fields.length === 0) return;
+  report('appmesh-node-mismatch', {
+    where: formatObjectRef(ref),
+    message: `${formatObjectRef(ref)} differs from VirtualNode ${stable.metadata.name} in ${fields.join(', ')}`,
+    advice: 'Use the same settings so that both versions are comparable.',
+  });
 };
 
-const endOfSupportFinding = createFinding('router-end-of-life', {
-  where: 'route',
-  message:
-    'AWS App Mesh reached end of support on 2026-09-30. Weights take effect only while its control plane still responds',
-  advice: 'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
-});
+const reportEndOfSupport = (report: ReportFinding): void =>
+  report('router-end-of-life', {
+    where: 'route',
+    message:
+      'AWS App Mesh reached end of support on 2026-09-30. Weights take effect only while its control plane still responds',
+    advice: 'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
+  });
 
-const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
+const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target, report) => {
   const canaryRef = buildVirtualNodeRef(target, target.canaryService);
-  if (canaryRef === null) return [];
+  if (canaryRef === null) return;
   const canaryNode = getCachedObject(cache, canaryRef);
   if (canaryNode === null) {
-    return [
-      createFinding('appmesh-node-missing', {
-        where: formatObjectRef(canaryRef),
-        message: `${formatObjectRef(canaryRef)} does not exist. Canary pods need it for sidecar injection`,
-        advice: `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${canaryRef.name}.`,
-      }),
-    ];
+    report('appmesh-node-missing', {
+      where: formatObjectRef(canaryRef),
+      message: `${formatObjectRef(canaryRef)} does not exist. Canary pods need it for sidecar injection`,
+      advice: `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${canaryRef.name}.`,
+    });
+    return;
   }
   const stableRef = buildVirtualNodeRef(target, target.service);
   const stableNode = stableRef === null ? null : getCachedObject(cache, stableRef);
-  return stableNode === null ? [] : checkVirtualNodeSettings(stableNode, canaryNode, canaryRef);
+  if (stableNode !== null) checkVirtualNodeSettings(stableNode, canaryNode, canaryRef, report);
 };
 
 /** The router for AWS App Mesh. Each VirtualNode must have the same name as its Service. */
@@ -250,6 +243,9 @@ export const appMeshRouter: TrafficRouter = createWeightedRouter({
     [buildVirtualNodeRef(target, target.canaryService), buildVirtualNodeRef(target, target.service)].filter(
       (ref) => ref !== null,
     ),
-  checkRelated: (cache, target) => [endOfSupportFinding, ...checkCanaryVirtualNode(cache, target)],
+  checkRelated: (cache, target, report) => {
+    reportEndOfSupport(report);
+    checkCanaryVirtualNode(cache, target, report);
+  },
   writes: ['`spec.routes[].*Route.action.weightedTargets[].weight`', 'an entry of `weightedTargets` for the canary'],
 });

@@ -1,15 +1,15 @@
-import type { Finding } from '../../base/findings/finding.ts';
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import { findStatusCondition, isConditionTrue } from '../../base/kube/objects/conditions.ts';
 import { formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
 import type { Verification } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, asString } from '../../base/util/shape.ts';
 import { ok, problem } from '../../base/util/units.ts';
-import { createRouteFinding } from './base/findings.ts';
+import { aboutRoute } from './base/findings.ts';
 import type { UnsplittableKindAdapter } from './base/kinds.ts';
 import { formatControllerMessage } from './base/status.ts';
 import { asObjectList } from './base/typed-fields.ts';
-import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
+import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   type BackendListFormat,
@@ -124,18 +124,16 @@ const verifyServiceSplitterStatus: NonNullable<RouteAdapter['readStatus']> = ({ 
   return { kind: 'pending', waitingFor: `Consul to accept ${formatObjectRef(ref)}${text === '' ? '' : ` (${text})`}` };
 };
 
-const checkSplitterSynced = (route: WeightedRoute): readonly Finding[] => {
+const checkSplitterSynced = (route: WeightedRoute, report: ReportFinding): void => {
   const syncedCondition = findStatusCondition(route.object['status'], 'Synced');
-  if (isConditionTrue(syncedCondition)) return [];
+  if (isConditionTrue(syncedCondition)) return;
   const text = syncedCondition === null ? '' : formatControllerMessage(syncedCondition);
-  return [
-    createRouteFinding(
-      'route-not-accepted',
-      route,
-      ` is not synced with Consul${text === '' ? ': its status has no condition Synced=True' : `: ${text}`}`,
+  const problem = ` is not synced with Consul${text === '' ? ': its status has no condition Synced=True' : `: ${text}`}`;
+  report('route-not-accepted', {
+    ...aboutRoute(route, problem),
+    advice:
       "Check that Consul's connect injector is running, and that every service in the splitter uses the protocol http, http2 or grpc (ServiceDefaults, ProxyDefaults).",
-    ),
-  ];
+  });
 };
 
 const MIGRATE_ENTRY_ANNOTATION = `${GROUP}/migrate-entry`;
@@ -144,78 +142,69 @@ const MIGRATE_ENTRY_ANNOTATION = `${GROUP}/migrate-entry`;
  * Reports a ServiceSplitter with the `migrate-entry` annotation. Consul then accepts only the config that it already
  * has, so it would ignore new weights (configentry_controller.go, ReconcileEntry).
  */
-const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] => {
-  if (route.object.metadata.annotations?.[MIGRATE_ENTRY_ANNOTATION] !== 'true') return [];
-  return [
-    createRouteFinding(
-      'consul-migrate-entry',
-      route,
-      ` has the annotation ${MIGRATE_ENTRY_ANNOTATION}, so Consul ignores changes to it`,
-      'Remove the annotation. The splitter is synced and no longer needs it.',
-    ),
-  ];
+const checkMigrateEntryAnnotation = (route: WeightedRoute, report: ReportFinding): void => {
+  if (route.object.metadata.annotations?.[MIGRATE_ENTRY_ANNOTATION] !== 'true') return;
+  report('consul-migrate-entry', {
+    ...aboutRoute(route, ` has the annotation ${MIGRATE_ENTRY_ANNOTATION}, so Consul ignores changes to it`),
+    advice: 'Remove the annotation. The splitter is synced and no longer needs it.',
+  });
 };
 
 /**
  * Rejects a ServiceSplitter whose split for stable sets a subset, a partition or another namespace. A copy of that
  * split would not route to the canary correctly.
  */
-const checkStableSplitSubsetAndNamespace = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+const checkStableSplitSubsetAndNamespace = (
+  route: WeightedRoute,
+  serviceNames: ServiceNames,
+  report: ReportFinding,
+): void => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
   const splits = getServiceSplitterSpec(route.object).splits ?? [];
-  const findings: Finding[] = [];
   for (const [index, split] of splits.entries()) {
     if (getSplitServiceName(split, route.object) !== serviceNames.service) continue;
     const location = `spec.splits[${index}]`;
     if (targetsOtherNamespaceOrPartition(split, namespace)) {
-      findings.push(
-        createRouteFinding(
-          'consul-split-scope',
-          route,
-          `: ${location} sets a Consul namespace or partition for service ${serviceNames.service}, which may not match Service ${serviceNames.service}`,
-          "Remove `namespace` and `partition` from the split if they match the splitter's own.",
-        ),
-      );
+      const text = `: ${location} sets a Consul namespace or partition for service ${serviceNames.service}, which may not match Service ${serviceNames.service}`;
+      report('consul-split-scope', {
+        ...aboutRoute(route, text),
+        advice: "Remove `namespace` and `partition` from the split if they match the splitter's own.",
+      });
     } else if (split.serviceSubset) {
       // A Consul subset is defined by stable's ServiceResolver. The canary is a separate Consul service, so a copy of
       // this split would name a subset that the canary does not have (agent/consul/discoverychain/compile.go).
-      findings.push(
-        createRouteFinding(
-          'consul-split-scope',
-          route,
-          `: ${location} routes to the subset ${split.serviceSubset} of service ${serviceNames.service}, but service ${serviceNames.canaryService} has no subsets`,
-          'Remove `serviceSubset` from the split. The canary is a separate service.',
-        ),
-      );
+      const text = `: ${location} routes to the subset ${split.serviceSubset} of service ${serviceNames.service}, but service ${serviceNames.canaryService} has no subsets`;
+      report('consul-split-scope', {
+        ...aboutRoute(route, text),
+        advice: 'Remove `serviceSubset` from the split. The canary is a separate service.',
+      });
     }
   }
-  return findings;
 };
 
 /**
  * Requests to a Consul service are split only by the ServiceSplitter with the same name
  * (agent/consul/discoverychain/compile.go).
  */
-const checkSplitterNameMatchesService = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
-  if (route.ref.name === service) return [];
-  return [
-    createRouteFinding(
-      'route-partial-split',
-      route,
-      `: only requests to Consul service ${route.ref.name} are split. Requests to service ${service} stay on stable`,
-      `To split all requests, use the ServiceSplitter ${service}. If it does not exist, create it with \`splits: [{ service: ${service}, weight: 100 }]\`.`,
-    ),
-  ];
+const checkSplitterNameMatchesService = (
+  route: WeightedRoute,
+  { service }: ServiceNames,
+  report: ReportFinding,
+): void => {
+  if (route.ref.name === service) return;
+  const text = `: only requests to Consul service ${route.ref.name} are split. Requests to service ${service} stay on stable`;
+  report('route-partial-split', {
+    ...aboutRoute(route, text),
+    advice: `To split all requests, use the ServiceSplitter ${service}. If it does not exist, create it with \`splits: [{ service: ${service}, weight: 100 }]\`.`,
+  });
 };
 
-const checkServiceSplitter: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
-  if (isRolloutStarted) return checkMigrateEntryAnnotation(route);
-  return [
-    ...checkSplitterSynced(route),
-    ...checkMigrateEntryAnnotation(route),
-    ...checkStableSplitSubsetAndNamespace(route, serviceNames),
-    ...checkSplitterNameMatchesService(route, serviceNames),
-  ];
+const checkServiceSplitter: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
+  if (!isRolloutStarted) checkSplitterSynced(route, report);
+  checkMigrateEntryAnnotation(route, report);
+  if (isRolloutStarted) return;
+  checkStableSplitSubsetAndNamespace(route, serviceNames, report);
+  checkSplitterNameMatchesService(route, serviceNames, report);
 };
 
 /**

@@ -1,4 +1,4 @@
-import type { Finding } from '../../base/findings/finding.ts';
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import { findStatusCondition } from '../../base/kube/objects/conditions.ts';
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
 import { formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
@@ -9,13 +9,20 @@ import type { Cohort, Verification } from '../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../base/util/units.ts';
-import { buildPodAffinityFinding, buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
+import { aboutRoute, reportPodAffinity, reportSplitsConnections } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
 import { formatPublicAddress, type PreviewRule, type PreviewRulesAdapter } from './base/preview/adapter.ts';
 import { withPreviewRules } from './base/preview/inline-rules.ts';
 import { type RouteCondition, truncateQuotedText } from './base/status.ts';
 import { asObjectList } from './base/typed-fields.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
+import type {
+  Backend,
+  RouteAdapter,
+  RouteCheck,
+  RouteRule,
+  ServiceNames,
+  WeightedRoute,
+} from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildInsertAfterOperation,
@@ -369,18 +376,15 @@ const verifyHttpProxyStatus: NonNullable<RouteAdapter['readStatus']> = (route): 
   };
 };
 
-const checkHttpProxyAccepted = (route: WeightedRoute, isRolloutStarted: boolean): readonly Finding[] => {
+const checkHttpProxyAccepted = (route: WeightedRoute, isRolloutStarted: boolean, report: ReportFinding): void => {
   const validCondition = findValidCondition(route);
-  if (validCondition === null)
-    return [
-      createRouteFinding(
-        'route-not-accepted',
-        route,
-        ' has no status from Contour. Check that Contour is running and that the ingress class matches',
-      ),
-    ];
-  if (validCondition.status === 'True' || (isRolloutStarted && hasOnlyMissingServiceErrors(validCondition))) return [];
-  return [createRouteFinding('route-not-accepted', route, ` is not valid: ${formatConditionErrors(validCondition)}`)];
+  if (validCondition === null) {
+    const text = ' has no status from Contour. Check that Contour is running and that the ingress class matches';
+    report('route-not-accepted', aboutRoute(route, text));
+    return;
+  }
+  if (validCondition.status === 'True' || (isRolloutStarted && hasOnlyMissingServiceErrors(validCondition))) return;
+  report('route-not-accepted', aboutRoute(route, ` is not valid: ${formatConditionErrors(validCondition)}`));
 };
 
 const STICKY_STRATEGIES = ['Cookie', 'RequestHash'];
@@ -389,11 +393,11 @@ const STICKY_STRATEGIES = ['Cookie', 'RequestHash'];
  * Reports a load balancing strategy that pins users to a pod:
  * https://projectcontour.io/docs/1.33/config/request-routing/#load-balancing-strategy
  */
-const checkSessionAffinity = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
+const checkSessionAffinity = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   const { routes, tcpproxy } = getHttpProxySpec(route.object);
   const strategy = (isTcpProxyRule(rule) ? tcpproxy : routes?.[rule.index])?.loadBalancerPolicy?.strategy;
-  if (strategy === undefined || !STICKY_STRATEGIES.includes(strategy)) return [];
-  return [buildPodAffinityFinding(route, `${rule.text}: loadBalancerPolicy ${strategy}`)];
+  if (strategy === undefined || !STICKY_STRATEGIES.includes(strategy)) return;
+  reportPodAffinity(route, `${rule.text}: loadBalancerPolicy ${strategy}`, report);
 };
 
 const listIncludedProxyNames = (object: KubeObject): readonly string[] => {
@@ -403,28 +407,23 @@ const listIncludedProxyNames = (object: KubeObject): readonly string[] => {
     .slice(0, 5);
 };
 
-const checkRouteDelegation = (route: WeightedRoute): readonly Finding[] => {
+const checkRouteDelegation = (route: WeightedRoute, report: ReportFinding): void => {
   const names = listIncludedProxyNames(route.object);
-  if (names.length === 0) return [];
-  return [
-    createRouteFinding(
-      'route-delegates',
-      route,
-      ' only includes other HTTPProxies and does not route to the Service itself',
-      `Set \`route\` to the HTTPProxy that does: ${names.map((name) => `httpproxy/${name}`).join(', ')}.`,
-    ),
-  ];
+  if (names.length === 0) return;
+  report('route-delegates', {
+    ...aboutRoute(route, ' only includes other HTTPProxies and does not route to the Service itself'),
+    advice: `Set \`route\` to the HTTPProxy that does: ${names.map((name) => `httpproxy/${name}`).join(', ')}.`,
+  });
 };
 
-const checkHttpProxy: NonNullable<RouteAdapter['check']> = (route, _serviceNames, isRolloutStarted) => {
-  const findings = [...checkHttpProxyAccepted(route, isRolloutStarted)];
-  if (isRolloutStarted) return findings;
+const checkHttpProxy: RouteCheck = (route, _serviceNames, isRolloutStarted, report) => {
+  checkHttpProxyAccepted(route, isRolloutStarted, report);
+  if (isRolloutStarted) return;
 
   const stableRules = route.rules.filter(hasStableBackend);
-  for (const rule of stableRules) findings.push(...checkSessionAffinity(route, rule));
-  if (stableRules.some(isTcpProxyRule)) findings.push(buildSplitsConnectionsFinding(route));
-  if (stableRules.length === 0) findings.push(...checkRouteDelegation(route));
-  return findings;
+  for (const rule of stableRules) checkSessionAffinity(route, rule, report);
+  if (stableRules.some(isTcpProxyRule)) reportSplitsConnections(route, report);
+  if (stableRules.length === 0) checkRouteDelegation(route, report);
 };
 
 const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }) => [

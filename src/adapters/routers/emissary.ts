@@ -1,4 +1,4 @@
-import type { Finding } from '../../base/findings/finding.ts';
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import { parseServiceHost, replaceServiceInHost } from '../../base/kube/objects/service-host.ts';
 import { buildLabelsForCanaryObject } from '../../base/kube/objects/tracking.ts';
@@ -7,13 +7,13 @@ import type { Cohort } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asCount, asRecord, asString, toCanonicalJson } from '../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../base/util/units.ts';
-import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
+import { aboutRoute, reportPodAffinity } from './base/findings.ts';
 import type { UnsplittableKindAdapter } from './base/kinds.ts';
 import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/adapter.ts';
 import { describeOversizedHeaderPattern } from './base/preview/regex-size.ts';
 import { withPreviewRoutes } from './base/preview/sibling.ts';
 import type { SiblingRouteAdapter, UserRoute } from './base/sibling/adapter.ts';
-import { createSiblingRouter, toRouteChangedWarnings } from './base/sibling/router.ts';
+import { asRouteChangedWarnings, createSiblingRouter } from './base/sibling/router.ts';
 import { truncateQuotedText } from './base/status.ts';
 import { cloneJsonWithChanges } from './base/weighted/entries.ts';
 import { EMISSARY_DATA_PLANE } from './data-planes/envoy.ts';
@@ -289,16 +289,12 @@ const buildCanaryMappingSpec = (object: KubeObject, canaryService: string): Json
 
 const WEIGHT_POINTER = '/spec/weight';
 
-const checkStableMappingUnweighted = (userRoute: UserRoute): readonly Finding[] => {
-  if (getMappingSpec(userRoute.object).weight === undefined) return [];
-  return [
-    createRouteFinding(
-      'emissary-mapping-group',
-      userRoute,
-      " has a weight. Stable's Mapping must be unweighted to get the remaining traffic",
-      'Remove `spec.weight` and the other Mappings for this prefix.',
-    ),
-  ];
+const checkStableMappingUnweighted = (userRoute: UserRoute, report: ReportFinding): void => {
+  if (getMappingSpec(userRoute.object).weight === undefined) return;
+  report('emissary-mapping-group', {
+    ...aboutRoute(userRoute, " has a weight. Stable's Mapping must be unweighted to get the remaining traffic"),
+    advice: 'Remove `spec.weight` and the other Mappings for this prefix.',
+  });
 };
 
 /**
@@ -311,73 +307,56 @@ const BUILT_IN_RESOLVERS = ['endpoint', 'kubernetes-endpoint', 'kubernetes-servi
  * Reports Mapping settings, such as a custom resolver, that make Emissary treat the canary differently from stable. The
  * canary's copy of the Mapping cannot correct them.
  */
-const checkMappingBackendSettings = (userRoute: UserRoute): readonly Finding[] => {
+const checkMappingBackendSettings = (userRoute: UserRoute, report: ReportFinding): void => {
   const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = getMappingSpec(userRoute.object);
-  const findings: Finding[] = [];
-  if (!BUILT_IN_RESOLVERS.includes(asString(resolver) ?? 'endpoint')) {
-    findings.push(
-      createRouteFinding(
-        'emissary-resolver',
-        userRoute,
-        ' uses a custom resolver. A ConsulResolver cannot resolve the canary Service',
-        'If it is a ConsulResolver, use `route: replicas`.',
-      ),
-    );
-  }
+  if (!BUILT_IN_RESOLVERS.includes(asString(resolver) ?? 'endpoint'))
+    report('emissary-resolver', {
+      ...aboutRoute(userRoute, ' uses a custom resolver. A ConsulResolver cannot resolve the canary Service'),
+      advice: 'If it is a ConsulResolver, use `route: replicas`.',
+    });
   // With `auto_host_rewrite`, Envoy sets the Host header to the backend's DNS name, so the canary sees a different Host
   // than stable (envoy/v3/v3route.py).
   if (auto_host_rewrite === true) {
-    findings.push(
-      createRouteFinding(
-        'emissary-host-rewrite',
-        userRoute,
-        " has `auto_host_rewrite`, so requests to the canary get the canary Service's name as their Host header",
-        'If the application reads the Host header, use `host_rewrite`, which applies to both versions.',
-      ),
-    );
+    const text =
+      " has `auto_host_rewrite`, so requests to the canary get the canary Service's name as their Host header";
+    report('emissary-host-rewrite', {
+      ...aboutRoute(userRoute, text),
+      advice: 'If the application reads the Host header, use `host_rewrite`, which applies to both versions.',
+    });
   }
   if (add_linkerd_headers === true) {
-    findings.push(
-      createRouteFinding(
-        'mesh-destination-header',
-        userRoute,
-        ' has `add_linkerd_headers`, so a Linkerd proxy in ingress mode sends every request to stable',
-        "Inject Emissary's Linkerd proxy without `ingress` mode, or the canary gets no requests.",
-      ),
-    );
+    const text = ' has `add_linkerd_headers`, so a Linkerd proxy in ingress mode sends every request to stable';
+    report('mesh-destination-header', {
+      ...aboutRoute(userRoute, text),
+      advice: "Inject Emissary's Linkerd proxy without `ingress` mode, or the canary gets no requests.",
+    });
   }
   const policy = load_balancer?.policy;
-  if (policy === 'ring_hash' || policy === 'maglev') {
-    findings.push(buildPodAffinityFinding(userRoute, `load_balancer ${policy}`));
-  }
-  return findings;
+  if (policy === 'ring_hash' || policy === 'maglev') reportPodAffinity(userRoute, `load_balancer ${policy}`, report);
 };
 
-const checkMappingActive = (userRoute: UserRoute): readonly Finding[] => {
+const checkMappingActive = (userRoute: UserRoute, report: ReportFinding): void => {
   const { state, reason } = getMappingStatus(userRoute.object);
-  if (state !== 'Inactive') return [];
+  if (state !== 'Inactive') return;
   const detail = reason ? `: ${reason.slice(0, 200)}` : '';
-  return [createRouteFinding('route-not-accepted', userRoute, ` is inactive${detail}`)];
+  report('route-not-accepted', aboutRoute(userRoute, ` is inactive${detail}`));
 };
 
 /**
  * Rejects another Mapping that matches the same requests as stable's. Emissary splits traffic within such a group of
  * Mappings, and drops the whole group if its weights add up to more than 100 (irbasemappinggroup.py).
  */
-const checkMappingGroupConflict = (userRoute: UserRoute): readonly Finding[] => {
+const checkMappingGroupConflict = (userRoute: UserRoute, report: ReportFinding): void => {
   const group = computeMappingGroupKey(userRoute.object);
   const conflictingMapping = userRoute.siblings.find(
     (sibling) => computeMappingGroupKey(sibling) === group && getMappingSpec(sibling).shadow !== true,
   );
-  if (conflictingMapping === undefined) return [];
-  return [
-    createRouteFinding(
-      'emissary-mapping-group',
-      userRoute,
-      ` shares ${formatHostAndPrefix(getMappingSpec(userRoute.object))} with Mapping ${conflictingMapping.metadata.name}, so stable would not get all remaining traffic`,
-      'Keep one Mapping for the Service. The rollout creates the canary Mapping.',
-    ),
-  ];
+  if (conflictingMapping === undefined) return;
+  const text = ` shares ${formatHostAndPrefix(getMappingSpec(userRoute.object))} with Mapping ${conflictingMapping.metadata.name}, so stable would not get all remaining traffic`;
+  report('emissary-mapping-group', {
+    ...aboutRoute(userRoute, text),
+    advice: 'Keep one Mapping for the Service. The rollout creates the canary Mapping.',
+  });
 };
 
 /**
@@ -415,10 +394,13 @@ const mappingAdapter: SiblingRouteAdapter = {
     return weight === null ? null : weight * 100;
   },
   field: 'spec.weight',
-  check: (userRoute, _target, isRolloutStarted) => {
-    const groupFindings = [...checkStableMappingUnweighted(userRoute), ...checkMappingGroupConflict(userRoute)];
-    if (isRolloutStarted) return toRouteChangedWarnings(groupFindings);
-    return [...groupFindings, ...checkMappingActive(userRoute), ...checkMappingBackendSettings(userRoute)];
+  check: (userRoute, _target, isRolloutStarted, report) => {
+    const reportGroupConflict = isRolloutStarted ? asRouteChangedWarnings(report) : report;
+    checkStableMappingUnweighted(userRoute, reportGroupConflict);
+    checkMappingGroupConflict(userRoute, reportGroupConflict);
+    if (isRolloutStarted) return;
+    checkMappingActive(userRoute, report);
+    checkMappingBackendSettings(userRoute, report);
   },
 };
 

@@ -1,5 +1,4 @@
-import type { Finding } from '../../base/findings/finding.ts';
-import { createFinding } from '../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
 import { formatReasonAndMessage, isConditionTrue } from '../../base/kube/objects/conditions.ts';
 import { type FencingGuard, readFencingToken } from '../../base/kube/objects/fencing-tokens.ts';
 import {
@@ -36,7 +35,7 @@ import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import { asRecord, toCanonicalJson } from '../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../base/util/units.ts';
-import { checkRouteMetadata, createRouteFinding, isRouteAnnotatedByThisRollout } from './base/findings.ts';
+import { aboutRoute, checkRouteMetadata, isRouteAnnotatedByThisRollout } from './base/findings.ts';
 import { listRouteKindPermissions } from './base/kinds.ts';
 import { buildFencingTokenTest } from './base/patches.ts';
 import { KNATIVE_DATA_PLANE } from './data-planes/others.ts';
@@ -264,65 +263,54 @@ const describeServingRevisions = (object: KubeObject): readonly string[] =>
     .filter(({ percent }) => (percent ?? 0) > 0)
     .map(({ revisionName, percent }) => `${revisionName ?? ''} ${percent}%`);
 
-const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonly Finding[] => {
+const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target, report: ReportFinding): void => {
   const { entries, object } = route;
   const servingEntries = entries.filter(({ percent }) => percent > 0);
   const [first] = servingEntries;
-  if (servingEntries.length !== 1 || first?.percent !== TOTAL_PERCENT)
-    return [
-      createRouteFinding(
-        'route-already-split',
-        route,
-        ` already splits traffic: ${servingEntries.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent}%`).join(', ')}`,
-        'Send all traffic to one revision first. Targets at 0% and their tags can stay.',
-      ),
-    ];
+  if (servingEntries.length !== 1 || first?.percent !== TOTAL_PERCENT) {
+    const text = ` already splits traffic: ${servingEntries.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent}%`).join(', ')}`;
+    report('route-already-split', {
+      ...aboutRoute(route, text),
+      advice: 'Send all traffic to one revision first. Targets at 0% and their tags can stay.',
+    });
+    return;
+  }
   const name = first.revision === '' ? getLatestReadyRevision(object) : first.revision;
-  if (name !== target.succeeds?.stable)
-    return [
-      createRouteFinding(
-        'knative-traffic-moving',
-        route,
-        ` now routes to ${name || 'no ready revision'}, but stable was ${target.succeeds?.stable} when the run started`,
-        'Retry the rollout.',
-      ),
-    ];
+  if (name !== target.succeeds?.stable) {
+    const text = ` now routes to ${name || 'no ready revision'}, but stable was ${target.succeeds?.stable} when the run started`;
+    report('knative-traffic-moving', { ...aboutRoute(route, text), advice: 'Retry the rollout.' });
+    return;
+  }
   // Several serving revisions mean that Knative is still shifting traffic by itself. With
   // `serving.knative.dev/rollout-duration`, the status lists each revision of a traffic target until the shift ends
   // (GetRevisionTrafficTargets).
   const servingRevisions = describeServingRevisions(object);
-  if (servingRevisions.length > 1)
-    return [
-      createRouteFinding(
-        'knative-traffic-moving',
-        route,
-        `: Knative is still shifting traffic (${servingRevisions.join(', ')})`,
-        'Retry when it has finished.',
-      ),
-    ];
+  if (servingRevisions.length > 1) {
+    report('knative-traffic-moving', {
+      ...aboutRoute(route, `: Knative is still shifting traffic (${servingRevisions.join(', ')})`),
+      advice: 'Retry when it has finished.',
+    });
+    return;
+  }
   // Duplicate traffic targets are rejected. Knative merges targets that differ only in their percentage, so
   // `status.traffic` would never match `spec.traffic`.
   if (entries.some((entry) => entry !== first && entry.revision === name && entry.tag === first.tag))
-    return [
-      createRouteFinding(
-        'knative-duplicate-target',
-        route,
-        `: spec.traffic lists ${name} twice without a tag`,
-        'Remove the target that has no traffic.',
-      ),
-    ];
-  return [];
+    report('knative-duplicate-target', {
+      ...aboutRoute(route, `: spec.traffic lists ${name} twice without a tag`),
+      advice: 'Remove the target that has no traffic.',
+    });
 };
 
-const checkKnativeService: TrafficRouter['check'] = (cache, target) => {
+const checkKnativeService = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const route = readKnativeRoute(cache, target);
   if (!route.ok) {
     const where = target.routes.map(formatObjectRef).join(', ');
     const exists = target.routes.some((ref) => getCachedObject(cache, ref) !== null);
-    return [createFinding(exists ? 'route-unreadable' : 'route-missing', { where, message: route.problem })];
+    report(exists ? 'route-unreadable' : 'route-missing', { where, message: route.problem });
+    return;
   }
-  if (isRouteAnnotatedByThisRollout(route.value, target)) return checkRouteMetadata(route.value);
-  return [...checkRouteMetadata(route.value), ...checkTrafficBeforeRollout(route.value, target)];
+  checkRouteMetadata(route.value, report);
+  if (!isRouteAnnotatedByThisRollout(route.value, target)) checkTrafficBeforeRollout(route.value, target, report);
 };
 
 const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
@@ -384,7 +372,7 @@ export const knativeRouter: TrafficRouter = {
   selectRoutes: () => [],
   routesToService: () => null,
   listReads: ({ routes }) => routes,
-  check: checkKnativeService,
+  check: (cache, target) => collectFindings((report) => checkKnativeService(cache, target, report)),
   recordOriginal: (cache, { routes }) =>
     Object.fromEntries(
       routes.map((ref) => [

@@ -1,4 +1,4 @@
-import type { Finding } from '../../base/findings/finding.ts';
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import { buildAddOperation } from '../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import type { ServiceHost } from '../../base/kube/objects/service-host.ts';
@@ -8,7 +8,7 @@ import type { Cohort } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, asString, toCanonicalJson } from '../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../base/util/units.ts';
-import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
+import { aboutRoute, reportSplitsConnections } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
 import {
   listRuleMatches,
@@ -18,7 +18,7 @@ import {
   wouldPreviewOverrideMatch,
 } from './base/preview/adapter.ts';
 import { withPreviewRoutes } from './base/preview/sibling.ts';
-import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
+import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildInsertAfterOperation,
@@ -297,81 +297,69 @@ const listStableRulesWithoutBackendRefs = (object: KubeObject, serviceNames: Ser
     return classifyBackendService(resolveMeshServiceRef(destination.targetRef, namespace), serviceNames) === 'stable';
   });
 
-const checkRulesWithoutBackendRefs = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
-  listStableRulesWithoutBackendRefs(object, serviceNames).map(({ text }) =>
-    createRouteFinding(
-      'kuma-no-backend-refs',
-      { ref },
-      `: ${text} has no backendRefs, so its traffic to Service ${serviceNames.service} cannot be weighted`,
-      `Add \`backendRefs: [{ kind: MeshService, name: ${serviceNames.service}, namespace: ${serviceNames.namespace}, port: PORT }]\`.`,
-    ),
-  );
+const checkRulesWithoutBackendRefs = (
+  route: WeightedRoute,
+  serviceNames: ServiceNames,
+  report: ReportFinding,
+): void => {
+  for (const { text } of listStableRulesWithoutBackendRefs(route.object, serviceNames)) {
+    const problem = `: ${text} has no backendRefs, so its traffic to Service ${serviceNames.service} cannot be weighted`;
+    report('kuma-no-backend-refs', {
+      ...aboutRoute(route, problem),
+      advice: `Add \`backendRefs: [{ kind: MeshService, name: ${serviceNames.service}, namespace: ${serviceNames.namespace}, port: PORT }]\`.`,
+    });
+  }
+};
 
 /**
  * Rejects a MeshServiceSubset. Its tags select versions within one Service, so the Service alone does not identify
  * stable's pods.
  */
-const checkMeshServiceSubsets = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+const checkMeshServiceSubsets = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   const isSubsetOfStable = (backendRef: KumaBackendRef): boolean => {
     if (backendRef.kind !== 'MeshServiceSubset') return false;
-    const serviceRef = resolveMeshServiceRef({ ...backendRef, kind: 'MeshService' }, ref.namespace);
+    const serviceRef = resolveMeshServiceRef({ ...backendRef, kind: 'MeshService' }, route.ref.namespace);
     return classifyBackendService(serviceRef, serviceNames) === 'stable';
   };
-  return (listPolicyRulesWithPaths(object) ?? [])
-    .filter(({ rule }) => listBackendRefs(rule).some(isSubsetOfStable))
-    .map(({ text }) =>
-      createRouteFinding(
-        'kuma-subset',
-        { ref },
-        `: ${text} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`,
-        'Reference the whole Service with `kind: MeshService`.',
-      ),
-    );
+  for (const { rule, text } of listPolicyRulesWithPaths(route.object) ?? []) {
+    if (!listBackendRefs(rule).some(isSubsetOfStable)) continue;
+    const problem = `: ${text} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
+    report('kuma-subset', {
+      ...aboutRoute(route, problem),
+      advice: 'Reference the whole Service with `kind: MeshService`.',
+    });
+  }
 };
 
-const checkKumaRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
+const checkKumaRoute: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
   const { object, ref } = route;
   const { labels = {} } = object.metadata;
   // In a multi-zone mesh, a zone gets copies of global policies and reverts any change to them:
   // https://kuma.io/docs/latest/production/deployment/multi-zone/
-  if (labels['kuma.io/origin'] === 'global')
-    return [
-      createRouteFinding(
-        'route-owned-by-controller',
-        route,
-        ' is synced from the global control plane (label kuma.io/origin), which would revert any change',
-        `Create a ${ref.kind} in this zone, in namespace ${serviceNames.namespace}.`,
-      ),
-    ];
-  if (isRolloutStarted) return [];
+  if (labels['kuma.io/origin'] === 'global') {
+    const text = ' is synced from the global control plane (label kuma.io/origin), which would revert any change';
+    report('route-owned-by-controller', {
+      ...aboutRoute(route, text),
+      advice: `Create a ${ref.kind} in this zone, in namespace ${serviceNames.namespace}.`,
+    });
+    return;
+  }
+  if (isRolloutStarted) return;
 
-  const findings = [
-    ...checkRulesWithoutBackendRefs(route, serviceNames),
-    ...checkMeshServiceSubsets(route, serviceNames),
-  ];
+  checkRulesWithoutBackendRefs(route, serviceNames, report);
+  checkMeshServiceSubsets(route, serviceNames, report);
   const targetKind = getMeshRouteSpec(object).targetRef?.kind ?? 'Mesh';
   if (targetKind !== 'Mesh') {
-    findings.push(
-      createRouteFinding(
-        'route-partial-split',
-        route,
-        ' applies only to some proxies (spec.targetRef). Other callers stay on stable',
-      ),
-    );
+    const text = ' applies only to some proxies (spec.targetRef). Other callers stay on stable';
+    report('route-partial-split', aboutRoute(route, text));
   }
   // A consumer policy applies only to callers in its own namespace:
   // https://kuma.io/docs/latest/policies/introduction/#producer-consumer-model
   if (labels['kuma.io/policy-role'] === 'consumer') {
-    findings.push(
-      createRouteFinding(
-        'route-partial-split',
-        route,
-        ' is a consumer policy. Callers in other namespaces stay on stable',
-      ),
-    );
+    const text = ' is a consumer policy. Callers in other namespaces stay on stable';
+    report('route-partial-split', aboutRoute(route, text));
   }
-  if (ref.kind === 'MeshTCPRoute') findings.push(buildSplitsConnectionsFinding({ ref }));
-  return findings;
+  if (ref.kind === 'MeshTCPRoute') reportSplitsConnections(route, report);
 };
 
 /**

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import { findStatusCondition, isConditionTrue } from '../../base/kube/objects/conditions.ts';
 import {
   buildAddOperation,
@@ -10,10 +10,17 @@ import { formatObjectRef, type KubeObject } from '../../base/kube/objects/object
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../base/util/shape.ts';
 import { ok, problem } from '../../base/util/units.ts';
-import { createRouteFinding } from './base/findings.ts';
+import { aboutRoute } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
 import { formatControllerMessage, truncateQuotedText } from './base/status.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
+import type {
+  Backend,
+  RouteAdapter,
+  RouteCheck,
+  RouteRule,
+  ServiceNames,
+  WeightedRoute,
+} from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   type BackendListFormat,
@@ -74,17 +81,15 @@ const formatNotAdmittedMessage = (route: WeightedRoute, { router, admitted }: Ro
   return `router ${router} has not admitted ${formatObjectRef(route.ref)}${detail === '' ? '' : `: ${detail}`}`;
 };
 
-const checkRouteAdmitted = (route: WeightedRoute): readonly Finding[] => {
+const checkRouteAdmitted = (route: WeightedRoute, report: ReportFinding): void => {
   const admissions = listRouterAdmissions(route);
-  const buildNotAcceptedFinding = (message: string): Finding =>
-    createFinding('route-not-accepted', { where: formatObjectRef(route.ref), message });
+  const where = formatObjectRef(route.ref);
   if (admissions.length === 0)
-    return [
-      buildNotAcceptedFinding(`no router has admitted ${formatObjectRef(route.ref)}. Check that a router serves it`),
-    ];
-  return admissions
-    .filter(({ admitted }) => !isConditionTrue(admitted))
-    .map((admission) => buildNotAcceptedFinding(formatNotAdmittedMessage(route, admission)));
+    report('route-not-accepted', { where, message: `no router has admitted ${where}. Check that a router serves it` });
+  for (const admission of admissions) {
+    if (isConditionTrue(admission.admitted)) continue;
+    report('route-not-accepted', { where, message: formatNotAdmittedMessage(route, admission) });
+  }
 };
 
 /**
@@ -96,18 +101,17 @@ const checkRouteAdmitted = (route: WeightedRoute): readonly Finding[] => {
 const checkReencryptCertificate = (
   route: WeightedRoute,
   { service, canaryService }: ServiceNames,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { tls } = getOpenShiftRouteSpec(route.object);
-  if (tls?.termination !== 'reencrypt' || tls.destinationCACertificate) return [];
-  return [
-    createRouteFinding(
-      'openshift-reencrypt',
-      route,
-      `: spec.tls uses reencrypt without a destinationCACertificate, so the router requires each pod's certificate to match its Service. Canary pods have the certificate of ${service} instead of ${canaryService} and would be marked down`,
+  if (tls?.termination !== 'reencrypt' || tls.destinationCACertificate) return;
+  const text = `: spec.tls uses reencrypt without a destinationCACertificate, so the router requires each pod's certificate to match its Service. Canary pods have the certificate of ${service} instead of ${canaryService} and would be marked down`;
+  report('openshift-reencrypt', {
+    ...aboutRoute(route, text),
+    advice:
       "Set spec.tls.destinationCACertificate to the CA of the pod certificates, which disables the name check. OpenShift's service CA is in the namespace's ConfigMap openshift-service-ca.crt. Or use `route: replicas`, which keeps all pods in one Service.",
-      { allow: 'reencrypt' },
-    ),
-  ];
+    allow: 'reencrypt',
+  });
 };
 
 /**
@@ -116,17 +120,14 @@ const checkReencryptCertificate = (
  * (https://docs.haproxy.org/2.8/configuration.html#4.2-balance). Without the annotation, the OpenShift router uses
  * `roundrobin` once two Services have a weight (haproxy-config.template).
  */
-const checkLeastconnBalancing = (route: WeightedRoute): readonly Finding[] => {
-  if (route.object.metadata.annotations?.[BALANCE_ANNOTATION] !== 'leastconn') return [];
-  return [
-    createRouteFinding(
-      'openshift-leastconn',
-      route,
-      `: with the annotation ${BALANCE_ANNOTATION}: leastconn, idle pods get requests in turn regardless of weight. With 3 stable pods, one canary pod would get 25% instead of 5%`,
-      'Remove the annotation for the rollout, or set it to roundrobin or random.',
-      { allow: 'leastconn' },
-    ),
-  ];
+const checkLeastconnBalancing = (route: WeightedRoute, report: ReportFinding): void => {
+  if (route.object.metadata.annotations?.[BALANCE_ANNOTATION] !== 'leastconn') return;
+  const text = `: with the annotation ${BALANCE_ANNOTATION}: leastconn, idle pods get requests in turn regardless of weight. With 3 stable pods, one canary pod would get 25% instead of 5%`;
+  report('openshift-leastconn', {
+    ...aboutRoute(route, text),
+    advice: 'Remove the annotation for the rollout, or set it to roundrobin or random.',
+    allow: 'leastconn',
+  });
 };
 
 const isTlsPassthroughRoute = ({ object }: WeightedRoute): boolean =>
@@ -146,7 +147,7 @@ const usesSessionCookie = (route: WeightedRoute): boolean =>
  * Without the `balance` annotation, a passthrough Route balances by client IP while only one Service has a weight. It
  * switches to round robin once there are two (haproxy-config.template, ActiveServiceUnits).
  */
-const checkSourceIpBalancing = (route: WeightedRoute): readonly Finding[] => {
+const checkSourceIpBalancing = (route: WeightedRoute, report: ReportFinding): void => {
   const balance = route.object.metadata.annotations?.[BALANCE_ANNOTATION] ?? '';
   if (balance === 'source') {
     let message =
@@ -156,46 +157,40 @@ const checkSourceIpBalancing = (route: WeightedRoute): readonly Finding[] => {
       message += '. Each weight change also moves most clients to a different pod, on stable too';
       advice += ` If pods hold session state, remove ${DISABLE_COOKIES_ANNOTATION} to enable the router's cookie.`;
     }
-    return [createRouteFinding('openshift-source-balance', route, message, advice)];
+    report('openshift-source-balance', { ...aboutRoute(route, message), advice });
+    return;
   }
 
   const activeBackends = route.rules.flatMap(({ backends }) => backends).filter(({ weight }) => weight > 0);
-  if (!isTlsPassthroughRoute(route) || activeBackends.length > 1 || BALANCE_ALGORITHMS.includes(balance)) return [];
-  return [
-    createRouteFinding(
-      'openshift-source-balance',
-      route,
-      ": the router balances by client IP, but switches to round robin while a second Service has a weight. Stable's clients change pods too",
-      `If pods hold session state, set the annotation ${BALANCE_ANNOTATION}: source. A weight then moves only its share of clients.`,
-    ),
-  ];
+  if (!isTlsPassthroughRoute(route) || activeBackends.length > 1 || BALANCE_ALGORITHMS.includes(balance)) return;
+  const text =
+    ": the router balances by client IP, but switches to round robin while a second Service has a weight. Stable's clients change pods too";
+  report('openshift-source-balance', {
+    ...aboutRoute(route, text),
+    advice: `If pods hold session state, set the annotation ${BALANCE_ANNOTATION}: source. A weight then moves only its share of clients.`,
+  });
 };
 
 /**
  * OpenShift pins each client to one pod with a cookie, unless cookies are disabled or the Route uses TLS passthrough.
  * https://docs.openshift.com/container-platform/latest/networking/routes/route-configuration.html
  */
-const checkSessionAffinity = (route: WeightedRoute): readonly Finding[] => {
+const checkSessionAffinity = (route: WeightedRoute, report: ReportFinding): void => {
   if (isTlsPassthroughRoute(route)) {
-    return [
-      createRouteFinding(
-        'route-splits-connections',
-        route,
-        ': with passthrough, weights apply to connections, not to requests',
-        'Open connections stay on their current version.',
-      ),
-    ];
+    report('route-splits-connections', {
+      ...aboutRoute(route, ': with passthrough, weights apply to connections, not to requests'),
+      advice: 'Open connections stay on their current version.',
+    });
+    return;
   }
-  if (!usesSessionCookie(route)) return [];
-  return [
-    createRouteFinding(
-      'route-version-affinity',
-      route,
-      ': its session cookie pins clients to the pod that served their first request, so only new clients follow the weights',
-      `If the application does not need sticky sessions, set the annotation ${DISABLE_COOKIES_ANNOTATION}: "true". A rollback removes the canary backend, which ends its sessions.`,
-      { routeAffinity: 'until-backend-removed' },
-    ),
-  ];
+  if (!usesSessionCookie(route)) return;
+  const text =
+    ': its session cookie pins clients to the pod that served their first request, so only new clients follow the weights';
+  report('route-version-affinity', {
+    ...aboutRoute(route, text),
+    advice: `If the application does not need sticky sessions, set the annotation ${DISABLE_COOKIES_ANNOTATION}: "true". A rollback removes the canary backend, which ends its sessions.`,
+    routeAffinity: 'until-backend-removed',
+  });
 };
 
 const verifyRouteAdmission: NonNullable<RouteAdapter['readStatus']> = (route) => {
@@ -208,15 +203,13 @@ const verifyRouteAdmission: NonNullable<RouteAdapter['readStatus']> = (route) =>
   };
 };
 
-const checkOpenShiftRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
-  if (isRolloutStarted) return checkRouteAdmitted(route);
-  return [
-    ...checkRouteAdmitted(route),
-    ...checkReencryptCertificate(route, serviceNames),
-    ...checkLeastconnBalancing(route),
-    ...checkSessionAffinity(route),
-    ...checkSourceIpBalancing(route),
-  ];
+const checkOpenShiftRoute: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
+  checkRouteAdmitted(route, report);
+  if (isRolloutStarted) return;
+  checkReencryptCertificate(route, serviceNames, report);
+  checkLeastconnBalancing(route, report);
+  checkSessionAffinity(route, report);
+  checkSourceIpBalancing(route, report);
 };
 
 /** The alias is `openshiftroute`, because `route` is the name of the input and Knative also has a Route kind. */

@@ -1,4 +1,4 @@
-import type { Finding } from '../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../base/kube/objects/built-in.ts';
 import type { FencingToken } from '../../base/kube/objects/fencing-tokens.ts';
 import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
@@ -27,7 +27,7 @@ import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import { asCount, asRecord } from '../../base/util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../../base/util/units.ts';
-import { createRouteFinding } from './base/findings.ts';
+import { aboutRoute } from './base/findings.ts';
 import { buildFencingTokenTest } from './base/patches.ts';
 
 const buildStableDeploymentRef = (target: Target): ObjectRef =>
@@ -195,51 +195,44 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
 };
 
 /** Warns about Service settings that make the canary's share of traffic differ from its share of pods. */
-const checkServiceRoutingSettings = (cache: ObjectCache, target: Target): readonly Finding[] => {
+const checkServiceRoutingSettings = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const ref = buildServiceRef(target);
   const service = ref === null ? null : getCachedObject(cache, ref);
-  if (ref === null || service === null) return [];
+  if (ref === null || service === null) return;
   const spec = asBuiltInKind('Service', service).spec ?? {};
-  const buildTopologyFinding = (field: string): Finding =>
-    createRouteFinding(
-      'replicas-topology',
-      { ref },
-      " uses topology-aware routing, so the canary's traffic share depends on where its pods run",
-      `Remove \`${field}\` for the rollout, or use a router that splits by weight.`,
-    );
-  const findings: Finding[] = [];
-  if (spec.sessionAffinity === 'ClientIP')
-    findings.push(
-      createRouteFinding(
-        'route-version-affinity',
-        { ref },
-        ' has sessionAffinity ClientIP, so clients stay on the version that served them first',
-      ),
-    );
-  if (spec.internalTrafficPolicy === 'Local') findings.push(buildTopologyFinding('internalTrafficPolicy: Local'));
-  if (typeof spec.trafficDistribution === 'string') findings.push(buildTopologyFinding('trafficDistribution'));
+  const reportTopology = (field: string): void => {
+    const text = " uses topology-aware routing, so the canary's traffic share depends on where its pods run";
+    report('replicas-topology', {
+      ...aboutRoute({ ref }, text),
+      advice: `Remove \`${field}\` for the rollout, or use a router that splits by weight.`,
+    });
+  };
+  if (spec.sessionAffinity === 'ClientIP') {
+    const text = ' has sessionAffinity ClientIP, so clients stay on the version that served them first';
+    report('route-version-affinity', aboutRoute({ ref }, text));
+  }
+  if (spec.internalTrafficPolicy === 'Local') reportTopology('internalTrafficPolicy: Local');
+  if (typeof spec.trafficDistribution === 'string') reportTopology('trafficDistribution');
   if (spec.publishNotReadyAddresses === true && spec.clusterIP !== 'None')
-    findings.push(
-      createRouteFinding(
-        'replicas-not-ready-addresses',
-        { ref },
-        ' has publishNotReadyAddresses, so canary pods get traffic even when they are not ready',
-        'Remove the field from this Service, and use a headless Service for peer discovery.',
-      ),
-    );
-  return findings;
+    report('replicas-not-ready-addresses', {
+      ...aboutRoute({ ref }, ' has publishNotReadyAddresses, so canary pods get traffic even when they are not ready'),
+      advice: 'Remove the field from this Service, and use a headless Service for peer discovery.',
+    });
 };
 
-const checkReplicaSplit: TrafficRouter['check'] = (cache, target) => {
+const checkReplicaSplit = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const ref = buildStableDeploymentRef(target);
   const stable = getCachedObject(cache, ref);
   const replicas = readDeploymentReplicas(stable);
-  if (stable === null) return [createRouteFinding('replicas-stable-missing', { ref }, ' does not exist')];
-  if (replicas === null)
-    return [createRouteFinding('route-unreadable', { ref }, ': spec.replicas is not a valid replica count')];
-  if (replicas === 0)
-    return [createRouteFinding('replicas-stable-empty', { ref }, ' has no replicas to share traffic with')];
-  return checkServiceRoutingSettings(cache, target);
+  if (stable === null) {
+    report('replicas-stable-missing', aboutRoute({ ref }, ' does not exist'));
+  } else if (replicas === null) {
+    report('route-unreadable', aboutRoute({ ref }, ': spec.replicas is not a valid replica count'));
+  } else if (replicas === 0) {
+    report('replicas-stable-empty', aboutRoute({ ref }, ' has no replicas to share traffic with'));
+  } else {
+    checkServiceRoutingSettings(cache, target, report);
+  }
 };
 
 /**
@@ -287,7 +280,7 @@ export const replicasRouter: TrafficRouter = {
       buildServiceRef(target),
       buildEndpointSlicesRef(target),
     ].filter((ref) => ref !== null),
-  check: checkReplicaSplit,
+  check: (cache, target) => collectFindings((report) => checkReplicaSplit(cache, target, report)),
   recordOriginal: (cache, target) => ({
     stableReplicas: readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target))) ?? 0,
   }),

@@ -2,7 +2,7 @@
 //
 // The Service is never without endpoints. One patch changes all selector keys, and the EndpointSlice controller swaps
 // the old endpoints for the new ones in one update (kubernetes/endpointslice@daa4d01, reconciler.go, `finalize`).
-import type { Finding } from '../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../base/kube/objects/built-in.ts';
 import type { FencingToken } from '../../base/kube/objects/fencing-tokens.ts';
 import {
@@ -34,7 +34,7 @@ import { buildTrafficSplitFromWeight, type Verification } from '../../base/model
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
 import { ALL_TRAFFIC, ok, problem, type Result, type VersionRole } from '../../base/util/units.ts';
-import { checkRouteMetadata, createRouteFinding } from './base/findings.ts';
+import { aboutRoute, checkRouteMetadata } from './base/findings.ts';
 import { buildFencingTokenTest } from './base/patches.ts';
 import { countReadyEndpointPods } from './replicas.ts';
 
@@ -151,12 +151,10 @@ const POD_IP_TARGET_ANNOTATIONS: readonly (readonly [annotation: string, value: 
 ];
 
 /** Warns about Service settings that keep clients from following a selector switch immediately. */
-const checkServiceDelaysSelectorSwitch = (ref: ObjectRef, service: KubeObject): readonly Finding[] => {
+const checkServiceDelaysSelectorSwitch = (ref: ObjectRef, service: KubeObject, report: ReportFinding): void => {
   const spec = asBuiltInKind('Service', service).spec ?? {};
-  const findings: Finding[] = [];
-  const reportDelayedSwitch = (text: string, advice: string): void => {
-    findings.push(createRouteFinding('selector-switch-delayed', { ref }, text, advice));
-  };
+  const reportDelayedSwitch = (text: string, advice: string): void =>
+    report('selector-switch-delayed', { ...aboutRoute({ ref }, text), advice });
   for (const key of ['externalTrafficPolicy', 'internalTrafficPolicy'] as const) {
     if (spec[key] === 'Local')
       reportDelayedSwitch(
@@ -176,27 +174,26 @@ const checkServiceDelaysSelectorSwitch = (ref: ObjectRef, service: KubeObject): 
       ' is headless, so clients stay on their version until they resolve its name again',
       "Set `drain` to at least the clients' DNS cache time.",
     );
-  return findings;
 };
 
-const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
+const checkServiceSelector = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const ref = buildServiceRef(target);
   const object = getCachedObject(cache, ref);
-  if (object === null) return [createRouteFinding('route-missing', { ref }, ' does not exist')];
-  if (getServiceSelector(object) === null)
-    return [createRouteFinding('route-unreadable', { ref }, ' has no spec.selector')];
-  const findings = [...checkRouteMetadata({ ref, object })];
+  if (object === null) {
+    report('route-missing', aboutRoute({ ref }, ' does not exist'));
+    return;
+  }
+  if (getServiceSelector(object) === null) {
+    report('route-unreadable', aboutRoute({ ref }, ' has no spec.selector'));
+    return;
+  }
+  checkRouteMetadata({ ref, object }, report);
   if (listDifferingSelectorKeys(target).length === 0)
-    findings.push(
-      createRouteFinding(
-        'selector-overlap',
-        { ref },
-        ' selects the pods of both versions, so its selector cannot switch between them',
-        "Add a label to its selector that only stable's pods have.",
-      ),
-    );
-  findings.push(...checkServiceDelaysSelectorSwitch(ref, object));
-  return findings;
+    report('selector-overlap', {
+      ...aboutRoute({ ref }, ' selects the pods of both versions, so its selector cannot switch between them'),
+      advice: "Add a label to its selector that only stable's pods have.",
+    });
+  checkServiceDelaysSelectorSwitch(ref, object, report);
 };
 
 /**
@@ -232,7 +229,7 @@ export const selectorRouter: TrafficRouter = {
   selectRoutes: () => [],
   routesToService: () => null,
   listReads: (target) => [buildServiceRef(target), buildEndpointSlicesRef(target)],
-  check: checkServiceSelector,
+  check: (cache, target) => collectFindings((report) => checkServiceSelector(cache, target, report)),
   recordOriginal: () => null,
   readTraffic: (cache, target) => {
     const selectedVersion = readSelectedVersion(cache, target);

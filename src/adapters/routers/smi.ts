@@ -1,10 +1,9 @@
-import type { Finding } from '../../base/findings/finding.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, toCanonicalJson } from '../../base/util/shape.ts';
 import { ok, problem } from '../../base/util/units.ts';
-import { createRouteFinding } from './base/findings.ts';
-import type { RouteAdapter, RouteRule, ServiceNames } from './base/weighted/adapter.ts';
+import { aboutRoute } from './base/findings.ts';
+import type { RouteAdapter, RouteCheck, RouteRule, ServiceNames } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,
@@ -73,36 +72,26 @@ const parseTrafficSplitRules: RouteAdapter['parseRules'] = (object, serviceNames
   return ok([rule]);
 };
 
-const checkTrafficSplit: NonNullable<RouteAdapter['check']> = (route, { service }, isRolloutStarted) => {
-  if (isRolloutStarted) return [];
+const checkTrafficSplit: RouteCheck = (route, { service }, isRolloutStarted, report) => {
+  if (isRolloutStarted) return;
   const { service: rootService, matches = [] } = getTrafficSplitSpec(route.object);
-  const findings: Finding[] = [
-    createRouteFinding(
-      'router-end-of-life',
-      route,
-      ': SMI was archived in October 2023, and no maintained mesh supports TrafficSplit without an extension',
-      'Move to the Gateway API: an HTTPRoute whose parent is the Service (Linkerd, Istio ambient).',
-    ),
-  ];
-  if (rootService === service)
-    findings.push(
-      createRouteFinding(
-        'smi-root-is-backend',
-        route,
-        `: Service ${service} is both the root service and a backend. Linkerd supports this, but other meshes may not`,
-        'If requests loop, set `spec.service` to a separate root Service.',
-      ),
-    );
+  const text = ': SMI was archived in October 2023, and no maintained mesh supports TrafficSplit without an extension';
+  report('router-end-of-life', {
+    ...aboutRoute(route, text),
+    advice: 'Move to the Gateway API: an HTTPRoute whose parent is the Service (Linkerd, Istio ambient).',
+  });
+  if (rootService === service) {
+    const text = `: Service ${service} is both the root service and a backend. Linkerd supports this, but other meshes may not`;
+    report('smi-root-is-backend', {
+      ...aboutRoute(route, text),
+      advice: 'If requests loop, set `spec.service` to a separate root Service.',
+    });
+  }
   if (matches.length > 0)
-    findings.push(
-      createRouteFinding(
-        'route-partial-split',
-        route,
-        ': only requests selected by its `matches` are split',
-        'All other requests go to the pods of `spec.service`.',
-      ),
-    );
-  return findings;
+    report('route-partial-split', {
+      ...aboutRoute(route, ': only requests selected by its `matches` are split'),
+      advice: 'All other requests go to the pods of `spec.service`.',
+    });
 };
 
 /**

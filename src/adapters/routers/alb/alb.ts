@@ -1,4 +1,4 @@
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
 import {
   createObjectRef,
@@ -200,20 +200,18 @@ const findStableService = (cache: ObjectCache, { namespace, service }: Target): 
 /**
  * Before the first write, checks the settings that the AWS Load Balancer Controller also reads from stable's Service.
  */
-const checkAlbSettingsOfStableService = (cache: ObjectCache, target: Target): readonly Finding[] => {
+const checkAlbSettingsOfStableService = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const service = findStableService(cache, target);
-  if (service === null) return [];
+  if (service === null) return;
   const unclaimedRoutes = listExistingRoutes(cache, target).filter(
     (route) => !isRouteAnnotatedByThisRollout(route, target),
   );
-  const findings: Finding[] = [];
-  for (const route of unclaimedRoutes) findings.push(...checkAlbTargetType(route, service));
+  for (const route of unclaimedRoutes) checkAlbTargetType(route, service, report);
   for (const { ref, object } of unclaimedRoutes) {
     const rules = parseAlbIngressRules(object, target);
-    if (rules.ok) findings.push(...checkAlbForwardActionPorts({ ref, rules: rules.value }, service));
+    if (rules.ok) checkAlbForwardActionPorts({ ref, rules: rules.value }, service, report);
   }
-  for (const route of unclaimedRoutes) findings.push(...checkAlbActionsWithOneTargetGroup(route, service, target));
-  return findings;
+  for (const route of unclaimedRoutes) checkAlbActionsWithOneTargetGroup(route, service, target, report);
 };
 
 const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>

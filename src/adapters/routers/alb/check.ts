@@ -1,11 +1,11 @@
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { createRouteFinding } from '../base/findings.ts';
+import { aboutRoute } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
+import type { RouteCheck, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { parseAnnotationObject } from '../base/weighted/annotation.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import {
@@ -68,7 +68,11 @@ const formatForwardActionAdvice = (
   ].join('\n');
 };
 
-const checkIngressPathsWithoutAlbAction = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
+const checkIngressPathsWithoutAlbAction = (
+  route: WeightedRoute,
+  { service }: ServiceNames,
+  report: ReportFinding,
+): void => {
   const isDirectStableRule = (rule: RouteRule): boolean =>
     parseSavedAlbActionAnnotation(rule.form) === null && hasStableBackend(rule);
   const directRules = route.rules.filter(isDirectStableRule);
@@ -78,38 +82,31 @@ const checkIngressPathsWithoutAlbAction = (route: WeightedRoute, { service }: Se
   const firstBackendPerPort = backends.filter(
     (backend) => backends.find(({ port }) => port === backend.port) === backend,
   );
-  return firstBackendPerPort.map((backend, index) => {
+  for (const [index, backend] of firstBackendPerPort.entries()) {
     const paths = backends.filter(({ port }) => port === backend.port).map(({ text }) => text);
-    return createRouteFinding(
-      'alb-no-action',
-      route,
-      `: ${formatNameList(paths)} ${paths.length === 1 ? 'routes' : 'route'} to Service ${service} without an action annotation, so weights cannot be set`,
-      formatForwardActionAdvice(route, backend, index === 0, paths.length === 1 ? 'the path' : 'each of these paths'),
-    );
-  });
+    const problem = `: ${formatNameList(paths)} ${paths.length === 1 ? 'routes' : 'route'} to Service ${service} without an action annotation, so weights cannot be set`;
+    const subject = paths.length === 1 ? 'the path' : 'each of these paths';
+    const advice = formatForwardActionAdvice(route, backend, index === 0, subject);
+    report('alb-no-action', { ...aboutRoute(route, problem), advice });
+  }
 };
 
 /**
  * Reports an Ingress path whose action annotation has a prefix other than `alb.ingress.kubernetes.io/`, which is the
  * only supported one.
  */
-const checkAlbActionAnnotationPrefix = (route: WeightedRoute): readonly Finding[] => {
+const checkAlbActionAnnotationPrefix = (route: WeightedRoute, report: ReportFinding): void => {
   const keys = Object.keys(route.object.metadata.annotations ?? {});
-  const findings: Finding[] = [];
   for (const name of listAlbActionNames(route.object)) {
     if (keys.includes(`${ALB_ACTIONS_PREFIX}${name}`)) continue;
     const misprefixedKey = keys.find((key) => key.endsWith(`/actions.${name}`));
     if (misprefixedKey === undefined) continue;
-    findings.push(
-      createRouteFinding(
-        'alb-annotation-prefix',
-        route,
-        ` defines its action in the annotation ${truncateForMessage(misprefixedKey)}, but only the prefix ${ALB_ANNOTATION_PREFIX} is supported`,
-        'If the prefix is a typo, fix it. If your controller uses a custom prefix, use `route: replicas`.',
-      ),
-    );
+    const text = ` defines its action in the annotation ${truncateForMessage(misprefixedKey)}, but only the prefix ${ALB_ANNOTATION_PREFIX} is supported`;
+    report('alb-annotation-prefix', {
+      ...aboutRoute(route, text),
+      advice: 'If the prefix is a typo, fix it. If your controller uses a custom prefix, use `route: replicas`.',
+    });
   }
-  return findings;
 };
 
 /** Reads the `targetGroupStickinessConfig` of a rule's action annotation. It is empty if the rule has none. */
@@ -121,44 +118,37 @@ const readGroupStickinessConfig = (object: KubeObject, { form }: Pick<RouteRule,
   return asRecord(getFieldIgnoringCase(forwardConfig, 'targetGroupStickinessConfig'));
 };
 
-const checkTargetGroupStickiness = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
+const checkTargetGroupStickiness = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   const stickiness = readGroupStickinessConfig(route.object, rule);
   const seconds = asCount(getFieldIgnoringCase(stickiness, 'durationSeconds'));
-  if (getFieldIgnoringCase(stickiness, 'enabled') !== true) return [];
-  return [
-    createRouteFinding(
-      'route-version-affinity',
-      route,
-      `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds}s`}. Clients stay on the version that served their first request, even at weight 0`,
+  if (getFieldIgnoringCase(stickiness, 'enabled') !== true) return;
+  const text = `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds}s`}. Clients stay on the version that served their first request, even at weight 0`;
+  report('route-version-affinity', {
+    ...aboutRoute(route, text),
+    advice:
       'If the target groups are not sticky themselves, disable it or set `"durationSeconds":1`. If they are, a short duration moves users to a different stable pod. After a rollback, users return to stable when the canary target group is removed.',
-      { routeAffinity: 'until-backend-removed' },
-    ),
-  ];
+    routeAffinity: 'until-backend-removed',
+  });
 };
 
-const checkIngressGroup = (route: WeightedRoute): readonly Finding[] => {
+const checkIngressGroup = (route: WeightedRoute, report: ReportFinding): void => {
   const group = route.object.metadata.annotations?.[`${ALB_ANNOTATION_PREFIX}group.name`];
-  if (group === undefined) return [];
-  return [
-    createRouteFinding(
-      'alb-ingress-group',
-      route,
-      ` is in IngressGroup ${truncateForMessage(group)}. An error in any Ingress of the group blocks weight changes for all of them`,
-      "Check the group's Events before the rollout. The latest should be SuccessfullyReconciled.",
-    ),
-  ];
+  if (group === undefined) return;
+  const text = ` is in IngressGroup ${truncateForMessage(group)}. An error in any Ingress of the group blocks weight changes for all of them`;
+  report('alb-ingress-group', {
+    ...aboutRoute(route, text),
+    advice: "Check the group's Events before the rollout. The latest should be SuccessfullyReconciled.",
+  });
 };
 
-export const checkAlbIngress: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
-  if (isRolloutStarted) return [];
+export const checkAlbIngress: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
+  if (isRolloutStarted) return;
 
   const stableRules = route.rules.filter(hasStableBackend);
-  const findings: Finding[] = [];
-  if (stableRules.length === 0) findings.push(...checkAlbActionAnnotationPrefix(route));
-  findings.push(...checkIngressPathsWithoutAlbAction(route, serviceNames));
-  for (const rule of stableRules) findings.push(...checkTargetGroupStickiness(route, rule));
-  findings.push(...checkIngressGroup(route));
-  return findings;
+  if (stableRules.length === 0) checkAlbActionAnnotationPrefix(route, report);
+  checkIngressPathsWithoutAlbAction(route, serviceNames, report);
+  for (const rule of stableRules) checkTargetGroupStickiness(route, rule, report);
+  checkIngressGroup(route, report);
 };
 
 /**
@@ -169,15 +159,16 @@ export const checkAlbIngress: NonNullable<RouteAdapter['check']> = (route, servi
 export const checkAlbTargetType = (
   route: Pick<WeightedRoute, 'ref' | 'object'>,
   service: KubeObject,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const type =
     service.metadata.annotations?.[TARGET_TYPE_ANNOTATION] ??
     route.object.metadata.annotations?.[TARGET_TYPE_ANNOTATION];
-  if ((asBuiltInKind('Service', service).spec?.type ?? 'ClusterIP') === 'ClusterIP' || type === 'ip') return [];
+  if ((asBuiltInKind('Service', service).spec?.type ?? 'ClusterIP') === 'ClusterIP' || type === 'ip') return;
   const clause = type === undefined ? 'does not set a target type' : `has target type ${truncateForMessage(type)}`;
   const text = ` ${clause}. Target type \`instance\` needs a node port, and the canary Service has none`;
   const advice = `Set the annotation ${TARGET_TYPE_ANNOTATION}: ip, so that the load balancer sends requests to pods directly.`;
-  return [createRouteFinding('alb-target-type', route, text, advice)];
+  report('alb-target-type', { ...aboutRoute(route, text), advice });
 };
 
 /**
@@ -187,7 +178,8 @@ export const checkAlbTargetType = (
 export const checkAlbForwardActionPorts = (
   route: Pick<WeightedRoute, 'ref' | 'rules'>,
   service: KubeObject,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const ports = asBuiltInKind('Service', service).spec?.ports ?? [];
   const backends = route.rules
     .filter(({ form }) => parseSavedAlbActionAnnotation(form) !== null)
@@ -195,15 +187,12 @@ export const checkAlbForwardActionPorts = (
   const unknownPortBackend = backends.find(
     ({ pair }) => !ports.some(({ port, name }) => pair === String(port) || pair === name),
   );
-  if (unknownPortBackend === undefined || ports.length === 0) return [];
-  return [
-    createRouteFinding(
-      'alb-unknown-port',
-      route,
-      ` has an action for port ${truncateForMessage(unknownPortBackend.pair)}, which Service ${service.metadata.name} does not expose. The controller ignores the action and its weights`,
-      `Set \`servicePort\` to a port of the Service: ${formatNameList(ports.map(({ port }) => String(port)))}.`,
-    ),
-  ];
+  if (unknownPortBackend === undefined || ports.length === 0) return;
+  const text = ` has an action for port ${truncateForMessage(unknownPortBackend.pair)}, which Service ${service.metadata.name} does not expose. The controller ignores the action and its weights`;
+  report('alb-unknown-port', {
+    ...aboutRoute(route, text),
+    advice: `Set \`servicePort\` to a port of the Service: ${formatNameList(ports.map(({ port }) => String(port)))}.`,
+  });
 };
 
 /**
@@ -247,19 +236,20 @@ const formatServiceAuthAdvice = (hasIngressAuth: boolean): string =>
     ? `Use \`route: replicas\`. Or, if the Ingress already has the annotation ${ALB_ANNOTATION_PREFIX}group.name, move the path to its own Ingress in that group and configure authentication there.`
     : `Copy the annotations to the Ingress, where they apply to all paths. To keep a path public, set ${ALB_ANNOTATION_PREFIX}auth-type: none on its Service. Or use \`route: replicas\`.`;
 
-const buildServiceAuthFinding = (route: WeightedRoute, { text }: RouteRule, service: KubeObject): Finding => {
+const reportServiceAuth = (
+  route: WeightedRoute,
+  { text }: RouteRule,
+  service: KubeObject,
+  report: ReportFinding,
+): void => {
   const effectiveAuth = resolveAlbAuthConfig(getAlbAnnotations(service), getAlbAnnotations(route.object));
   const ingressAuth = resolveAlbAuthConfig(getAlbAnnotations(route.object));
   const change = effectiveAuth === null ? 'require authentication from everyone' : 'change how users authenticate';
   const outcome = ingressAuth === null ? 'disable authentication' : change;
   const reason =
     ingressAuth === null ? 'they would apply to its other paths' : 'it has different authentication settings';
-  return createRouteFinding(
-    'alb-service-auth',
-    route,
-    `: ${text} gets its authentication from the ${ALB_ANNOTATION_PREFIX}auth-… annotations of Service ${service.metadata.name}, which apply only while the action has one target group. Adding the canary would ${outcome}, on stable too. The rollout cannot copy them to the Ingress because ${reason}`,
-    formatServiceAuthAdvice(ingressAuth !== null),
-  );
+  const problem = `: ${text} gets its authentication from the ${ALB_ANNOTATION_PREFIX}auth-… annotations of Service ${service.metadata.name}, which apply only while the action has one target group. Adding the canary would ${outcome}, on stable too. The rollout cannot copy them to the Ingress because ${reason}`;
+  report('alb-service-auth', { ...aboutRoute(route, problem), advice: formatServiceAuthAdvice(ingressAuth !== null) });
 };
 
 const TARGET_GROUP_ATTRIBUTES_ANNOTATION = `${ALB_ANNOTATION_PREFIX}target-group-attributes`;
@@ -296,32 +286,30 @@ const checkAlbStickySessions = (
   route: WeightedRoute,
   rule: Pick<RouteRule, 'text' | 'form'>,
   service: KubeObject,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const serviceAttributes = getAlbAnnotations(service)[TARGET_GROUP_ATTRIBUTES_ANNOTATION];
   const attributes = parseTargetGroupAttributes(
     serviceAttributes ?? getAlbAnnotations(route.object)[TARGET_GROUP_ATTRIBUTES_ANNOTATION] ?? '',
   );
-  if (attributes.get('stickiness.enabled') !== 'true') return [];
+  if (attributes.get('stickiness.enabled') !== 'true') return;
   const where = serviceAttributes === undefined ? 'the Ingress' : `Service ${service.metadata.name}`;
-  if (attributes.get('stickiness.type') === 'app_cookie')
-    return [
-      createRouteFinding(
-        'alb-app-cookie',
-        route,
-        `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.type=app_cookie, which AWS ignores with multiple target groups. Adding the canary would break sticky sessions, on stable too`,
+  if (attributes.get('stickiness.type') === 'app_cookie') {
+    const text = `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.type=app_cookie, which AWS ignores with multiple target groups. Adding the canary would break sticky sessions, on stable too`;
+    report('alb-app-cookie', {
+      ...aboutRoute(route, text),
+      advice:
         'Use `route: replicas`, or set stickiness.enabled=false if the application does not need sticky sessions.',
-        { allow: 'app_cookie' },
-      ),
-    ];
-  if (getFieldIgnoringCase(readGroupStickinessConfig(route.object, rule), 'enabled') === true) return [];
-  return [
-    createRouteFinding(
-      'alb-sticky-targets',
-      route,
-      `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.enabled=true, but ${rule.text} has no targetGroupStickinessConfig. AWS rejects that with two target groups, which would block changes to every Ingress of this load balancer`,
-      `Use \`route: replicas\`, or add \`"targetGroupStickinessConfig":{"enabled":true,"durationSeconds":${readStickinessSeconds(attributes)}}\` to the action's forwardConfig. It has no effect with one target group. During a rollout, users stay on their first version until a rollback removes the canary. With a duration of 1 second they follow the weights, but may return to a different stable pod.`,
-    ),
-  ];
+      allow: 'app_cookie',
+    });
+    return;
+  }
+  if (getFieldIgnoringCase(readGroupStickinessConfig(route.object, rule), 'enabled') === true) return;
+  const text = `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.enabled=true, but ${rule.text} has no targetGroupStickinessConfig. AWS rejects that with two target groups, which would block changes to every Ingress of this load balancer`;
+  report('alb-sticky-targets', {
+    ...aboutRoute(route, text),
+    advice: `Use \`route: replicas\`, or add \`"targetGroupStickinessConfig":{"enabled":true,"durationSeconds":${readStickinessSeconds(attributes)}}\` to the action's forwardConfig. It has no effect with one target group. During a rollout, users stay on their first version until a rollback removes the canary. With a duration of 1 second they follow the weights, but may return to a different stable pod.`,
+  });
 };
 
 /**
@@ -332,17 +320,15 @@ export const checkAlbActionsWithOneTargetGroup = (
   route: Pick<WeightedRoute, 'ref' | 'object'>,
   service: KubeObject,
   serviceNames: ServiceNames,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const rules = listSingleTargetGroupRules(route.object, serviceNames);
   const routeWithRules = { ...route, rules };
   const hasDirectBackend = listAlbIngressBackends(route.object).some(
     (backend) => !backend.isAction && backend.service === serviceNames.service,
   );
   const actions = rules.length === 0 && hasDirectBackend ? [{ text: 'the suggested action', form: null }] : rules;
-  return [
-    ...listAlbRulesLosingAuthWithCanary(route.object, service, serviceNames).map((rule) =>
-      buildServiceAuthFinding(routeWithRules, rule, service),
-    ),
-    ...actions.flatMap((rule) => checkAlbStickySessions(routeWithRules, rule, service)),
-  ];
+  for (const rule of listAlbRulesLosingAuthWithCanary(route.object, service, serviceNames))
+    reportServiceAuth(routeWithRules, rule, service, report);
+  for (const rule of actions) checkAlbStickySessions(routeWithRules, rule, service, report);
 };

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import {
   createObjectRef,
   formatObjectRef,
@@ -12,11 +12,11 @@ import type { Target } from '../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { problem } from '../../../base/util/units.ts';
-import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { aboutRoute, reportPodAffinity } from '../base/findings.ts';
 import { createRouteKind } from '../base/kinds.ts';
 import { withPreviewRoutes } from '../base/preview/sibling.ts';
 import { formatControllerMessage } from '../base/status.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
+import type { RouteAdapter, RouteCheck, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,
@@ -121,38 +121,28 @@ const hasStreamRuleForService = (object: KubeObject, { namespace, service }: Ser
   (object.metadata.namespace ?? namespace) === namespace &&
   (getApisixRouteSpec(object).stream ?? []).some(({ backend }) => backend?.serviceName === service);
 
-const checkStreamRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
-  if (!hasStreamRuleForService(route.object, serviceNames)) return [];
-  return [
-    createRouteFinding(
-      'route-partial-split',
-      route,
-      ': spec.stream also routes to the Service. Stream rules cannot be split, so their connections stay on stable',
-    ),
-  ];
+const checkStreamRules = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
+  if (!hasStreamRuleForService(route.object, serviceNames)) return;
+  const text =
+    ': spec.stream also routes to the Service. Stream rules cannot be split, so their connections stay on stable';
+  report('route-partial-split', aboutRoute(route, text));
 };
 
 /**
  * Rejects a backend that uses a subset. A subset selects stable's pods by label, and the equivalent canary pods cannot
  * be determined.
  */
-const checkBackendSubsets = (route: WeightedRoute): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkBackendSubsets = (route: WeightedRoute, report: ReportFinding): void => {
   for (const rule of route.rules) {
     for (const { fields } of listBackendsByRole(rule, 'stable')) {
       const backend: ApisixBackend = fields;
       if (!backend.subset) continue;
-      findings.push(
-        createRouteFinding(
-          'apisix-subset',
-          route,
-          `: ${rule.text} uses a subset of the Service`,
-          'Route to the whole Service. The canary gets its own Service.',
-        ),
-      );
+      report('apisix-subset', {
+        ...aboutRoute(route, `: ${rule.text} uses a subset of the Service`),
+        advice: 'Route to the whole Service. The canary gets its own Service.',
+      });
     }
   }
-  return findings;
 };
 
 const hasTrafficSplitPlugin = (rule: ApisixHttpRule | undefined): boolean =>
@@ -164,18 +154,16 @@ const hasTrafficSplitPlugin = (rule: ApisixHttpRule | undefined): boolean =>
  * https://github.com/apache/apisix-ingress-controller at d510f66 (internal/adc/translator/apisixroute.go) and
  * https://github.com/apache/apisix at f519a0f (apisix/plugin.lua, merge_service_route).
  */
-const checkTrafficSplitPlugin = (route: WeightedRoute): readonly Finding[] =>
-  route.rules
-    .filter(hasStableBackend)
-    .filter(({ index }) => hasTrafficSplitPlugin(listHttpRules(route.object)[index]))
-    .map(({ index }) =>
-      createRouteFinding(
-        'apisix-traffic-split-plugin',
-        route,
-        `: spec.http[${index}].plugins has traffic-split, which overrides all weights. The canary would get no traffic`,
-        'Replace the plugin with rules that use `match` and `backends`, or use `route: replicas`.',
-      ),
-    );
+const checkTrafficSplitPlugin = (route: WeightedRoute, report: ReportFinding): void => {
+  for (const { index } of route.rules.filter(hasStableBackend)) {
+    if (!hasTrafficSplitPlugin(listHttpRules(route.object)[index])) continue;
+    const text = `: spec.http[${index}].plugins has traffic-split, which overrides all weights. The canary would get no traffic`;
+    report('apisix-traffic-split-plugin', {
+      ...aboutRoute(route, text),
+      advice: 'Replace the plugin with rules that use `match` and `backends`, or use `route: replicas`.',
+    });
+  }
+};
 
 /**
  * Reports that adding the canary can briefly fail requests. When APISIX is configured through its Admin API, the APISIX
@@ -183,31 +171,25 @@ const checkTrafficSplitPlugin = (route: WeightedRoute): readonly Finding[] =>
  * of the service's requests: https://github.com/api7/adc at 1c37ce4 (libs/differ/src/differv3.ts, order) and
  * https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua, access).
  */
-const buildApisixTransientErrorsFinding = (route: WeightedRoute): Finding =>
-  createRouteFinding(
-    'apisix-transient-errors',
-    route,
-    ": APISIX can return 500 for a few milliseconds when the canary backend is added, for stable's requests too",
-    "The ingress controller's `apisix-standalone` provider is not affected.",
-  );
+const reportTransientErrors = (route: WeightedRoute, report: ReportFinding): void => {
+  const text =
+    ": APISIX can return 500 for a few milliseconds when the canary backend is added, for stable's requests too";
+  report('apisix-transient-errors', {
+    ...aboutRoute(route, text),
+    advice: "The ingress controller's `apisix-standalone` provider is not affected.",
+  });
+};
 
-const checkApisixRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
-  const findings: Finding[] = [];
+const checkApisixRoute: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
   const condition = findAcceptedCondition(route);
-  if (condition?.['status'] === 'False') {
-    findings.push(
-      createRouteFinding('route-not-accepted', route, ` is not accepted: ${formatControllerMessage(condition)}`),
-    );
-  }
-  if (isRolloutStarted) return findings;
+  if (condition?.['status'] === 'False')
+    report('route-not-accepted', aboutRoute(route, ` is not accepted: ${formatControllerMessage(condition)}`));
+  if (isRolloutStarted) return;
 
-  findings.push(
-    buildApisixTransientErrorsFinding(route),
-    ...checkStreamRules(route, serviceNames),
-    ...checkBackendSubsets(route),
-    ...checkTrafficSplitPlugin(route),
-  );
-  return findings;
+  reportTransientErrors(route, report);
+  checkStreamRules(route, serviceNames, report);
+  checkBackendSubsets(route, report);
+  checkTrafficSplitPlugin(route, report);
 };
 
 const buildApisixUpstreamRef = ({ namespace }: Target, service: string | null | undefined): ObjectRef | null =>
@@ -234,58 +216,47 @@ const usesConsistentHashing = (upstream: KubeObject): boolean => {
  * Checks that the canary Service has the same ApisixUpstream settings as stable. Otherwise APISIX would connect to the
  * two versions differently.
  */
-const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
+const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target, report) => {
   const stable = buildApisixUpstreamRef(target, target.service);
   const canary = buildApisixUpstreamRef(target, target.canaryService);
-  if (stable === null || canary === null) return [];
+  if (stable === null || canary === null) return;
   const stableUpstream = getCachedObject(cache, stable);
-  if (stableUpstream === null) return [];
-
-  const findings: Finding[] = [];
+  if (stableUpstream === null) return;
   const isCopiedByRollout = target.companions.some(({ ref }) => toCacheKey(ref) === toCacheKey(canary));
   if (!isCopiedByRollout) {
     const canaryUpstream = getCachedObject(cache, canary);
     const differingFields = canaryUpstream === null ? [] : listDifferingSpecFields(stableUpstream, canaryUpstream);
     if (canaryUpstream === null) {
-      findings.push(
-        createFinding('apisix-upstream-mismatch', {
-          where: formatObjectRef(stable),
-          message: `${formatObjectRef(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
-          advice: `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${formatObjectRef(canary)} with the same spec.`,
-          allow: `${stable.kind}/${stable.name}`,
-        }),
-      );
+      report('apisix-upstream-mismatch', {
+        where: formatObjectRef(stable),
+        message: `${formatObjectRef(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
+        advice: `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${formatObjectRef(canary)} with the same spec.`,
+        allow: `${stable.kind}/${stable.name}`,
+      });
     } else if (differingFields.length > 0) {
-      findings.push(
-        createFinding('apisix-upstream-mismatch', {
-          where: formatObjectRef(stable),
-          message: `${formatObjectRef(canary)} differs from ${formatObjectRef(stable)} in ${differingFields.slice(0, 5).join(', ')}`,
-          advice: `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`,
-          severity: 'warning',
-        }),
-      );
+      report('apisix-upstream-mismatch', {
+        where: formatObjectRef(stable),
+        message: `${formatObjectRef(canary)} differs from ${formatObjectRef(stable)} in ${differingFields.slice(0, 5).join(', ')}`,
+        advice: `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`,
+        severity: 'warning',
+      });
     }
   }
-  if (usesConsistentHashing(stableUpstream)) {
-    findings.push(buildPodAffinityFinding({ ref: stable }, 'loadbalancer chash'));
-  }
-  return findings;
+  if (usesConsistentHashing(stableUpstream)) reportPodAffinity({ ref: stable }, 'loadbalancer chash', report);
 };
 
 /** The preview pod has its own Service, which also needs an ApisixUpstream if stable has one. */
-const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
+const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target, report) => {
   const stable = buildApisixUpstreamRef(target, target.service);
   const preview = buildApisixUpstreamRef(target, target.preview?.own?.service);
-  if (stable === null || preview === null || getCachedObject(cache, stable) === null) return [];
-  if (getCachedObject(cache, preview) !== null) return [];
-  return [
-    createFinding('apisix-upstream-mismatch', {
-      where: formatObjectRef(stable),
-      message: `${formatObjectRef(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
-      advice: `Create a permanent ${formatObjectRef(preview)} with the same spec, or remove \`preview\`.`,
-      allow: `${stable.kind}/${stable.name}`,
-    }),
-  ];
+  if (stable === null || preview === null || getCachedObject(cache, stable) === null) return;
+  if (getCachedObject(cache, preview) !== null) return;
+  report('apisix-upstream-mismatch', {
+    where: formatObjectRef(stable),
+    message: `${formatObjectRef(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
+    advice: `Create a permanent ${formatObjectRef(preview)} with the same spec, or remove \`preview\`.`,
+    allow: `${stable.kind}/${stable.name}`,
+  });
 };
 
 const apisixRouteAdapter: RouteAdapter = {
@@ -319,10 +290,10 @@ const apisixWeightedRouter = createWeightedRouter({
     [target.service, target.canaryService, target.preview?.own?.service]
       .map((service) => buildApisixUpstreamRef(target, service))
       .filter((ref) => ref !== null),
-  checkRelated: (cache, target) => [
-    ...checkCanaryApisixUpstream(cache, target),
-    ...checkPreviewApisixUpstream(cache, target),
-  ],
+  checkRelated: (cache, target, report) => {
+    checkCanaryApisixUpstream(cache, target, report);
+    checkPreviewApisixUpstream(cache, target, report);
+  },
   writes: ['`spec.http[].backends[].weight`', 'an entry of `spec.http[].backends` for the canary'],
 });
 

@@ -1,6 +1,5 @@
-// Builds the pre-flight findings that all routers share.
-import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import { createFinding, type Finding, type FindingDetails } from '../../../base/findings/finding.ts';
+// Reports the pre-flight findings that all routers share.
+import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { ANNOTATION_PREFIX, createRolloutFencingTokens } from '../../../base/kube/objects/fencing-tokens.ts';
 import { formatObjectRef, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { describeRoutingHeaderOrCookie } from '../../../base/model/cohort-text.ts';
@@ -13,22 +12,19 @@ interface RouteObject {
   readonly object: KubeObject;
 }
 
-/** Creates a finding whose message is the route's name followed by `text`. */
-export const createRouteFinding = (
-  rule: RuleId,
-  { ref }: Pick<RouteObject, 'ref'>,
-  text: string,
-  advice: string | null = null,
-  options: Partial<FindingDetails> = {},
-): Finding =>
-  createFinding(rule, { where: formatObjectRef(ref), message: `${formatObjectRef(ref)}${text}`, advice, ...options });
+/** Returns the location and message of a finding. The message is the route's name followed by `text`. */
+export const aboutRoute = ({ ref }: Pick<RouteObject, 'ref'>, text: string): FindingDetails => ({
+  where: formatObjectRef(ref),
+  message: `${formatObjectRef(ref)}${text}`,
+});
 
 /** Reports a route that has no backend for stable's Service. `backends` names the backends that it has instead. */
-export const buildNoStableBackendFinding = (
+export const reportNoStableBackend = (
   route: Pick<RouteObject, 'ref'>,
   service: string | null,
   backends: readonly string[],
-): Finding => {
+  report: ReportFinding,
+): void => {
   const names = [...new Set(backends)]
     .filter((name) => name !== '')
     .map((name) => (name === service ? `another ${name}` : name));
@@ -38,22 +34,19 @@ export const buildNoStableBackendFinding = (
   const advice = backends.some((name) => name === service)
     ? `check the ${fields} of its backend ${service}, which only shares the Service's name`
     : `add Service ${service} to ${backendsLabel} of a rule`;
-  return createRouteFinding(
-    'route-no-stable-backend',
-    route,
-    ` has no rule that routes to Service ${service}. It ${names.length === 0 ? 'has no backends' : `routes to ${formatNameList(names)}`}`,
-    `If this is the right route, ${advice}. Otherwise omit \`route\` to auto-detect it.`,
-  );
+  const text = ` has no rule that routes to Service ${service}. It ${names.length === 0 ? 'has no backends' : `routes to ${formatNameList(names)}`}`;
+  report('route-no-stable-backend', {
+    ...aboutRoute(route, text),
+    advice: `If this is the right route, ${advice}. Otherwise omit \`route\` to auto-detect it.`,
+  });
 };
 
 /** Reports a route that splits connections instead of requests. */
-export const buildSplitsConnectionsFinding = (route: Pick<RouteObject, 'ref'>): Finding =>
-  createRouteFinding(
-    'route-splits-connections',
-    route,
-    ' splits new connections only. Open connections stay on their current version',
-    'Set `drain` to the longest connection lifetime. Canary pods are kept for that long.',
-  );
+export const reportSplitsConnections = (route: Pick<RouteObject, 'ref'>, report: ReportFinding): void =>
+  report('route-splits-connections', {
+    ...aboutRoute(route, ' splits new connections only. Open connections stay on their current version'),
+    advice: 'Set `drain` to the longest connection lifetime. Canary pods are kept for that long.',
+  });
 
 /**
  * Describes the controller that manages the route, according to its annotations and owner references. Returns null if
@@ -89,30 +82,28 @@ export const isRouteAnnotatedByOtherRollout = (route: Pick<RouteObject, 'object'
   listOwnershipAnnotationKeysOnRoute(route).some((key) => !listRolloutOwnershipAnnotationKeys(target).includes(key));
 
 /** Reports a route that is managed by another controller or is being deleted. */
-export const checkRouteMetadata = (route: RouteObject): readonly Finding[] => {
-  const findings: Finding[] = [];
+export const checkRouteMetadata = (route: RouteObject, report: ReportFinding): void => {
   const owner = describeRouteOwner(route);
-  if (owner !== null) findings.push(createRouteFinding('route-owned-by-controller', route, ` is managed by ${owner}`));
+  if (owner !== null) report('route-owned-by-controller', aboutRoute(route, ` is managed by ${owner}`));
   if (route.object.metadata.deletionTimestamp !== undefined)
-    findings.push(createRouteFinding('route-terminating', route, ' is being deleted'));
-  return findings;
+    report('route-terminating', aboutRoute(route, ' is being deleted'));
 };
 
 /**
  * Reports session affinity that pins users to a pod but not to a version, because the weights choose the Service first.
  * `setting` names the affinity setting.
  */
-export const buildPodAffinityFinding = (route: { readonly ref: ObjectRef }, setting: string): Finding =>
-  createRouteFinding(
-    'route-pod-affinity',
-    route,
-    `: ${setting} pins a user to a pod but not to a version. While traffic is split, each request can go to either version`,
-    'Keep session state where both versions can read it.',
-  );
+export const reportPodAffinity = (route: { readonly ref: ObjectRef }, setting: string, report: ReportFinding): void => {
+  const text = `: ${setting} pins a user to a pod but not to a version. While traffic is split, each request can go to either version`;
+  report('route-pod-affinity', {
+    ...aboutRoute(route, text),
+    advice: 'Keep session state where both versions can read it.',
+  });
+};
 
 /** Reports a route that cannot send preview requests to the canary. `reason` is a clause about the route. */
-export const buildPreviewUnsupportedFinding = (ref: ObjectRef, reason: string, cohort: Cohort): Finding =>
-  createFinding('preview-route-unsupported', {
+export const reportPreviewUnsupported = (ref: ObjectRef, reason: string, cohort: Cohort, report: ReportFinding): void =>
+  report('preview-route-unsupported', {
     where: formatObjectRef(ref),
     message: `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(cohort)} to the canary: ${reason}`,
     advice: 'Use another header or cookie, or remove `preview` or `match`.',

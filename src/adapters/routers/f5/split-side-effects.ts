@@ -1,6 +1,6 @@
 // Checks the ways in which NGINX behaves differently, for stable too, once a route's `action` is rewritten as `splits`.
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createRouteFinding } from '../base/findings.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { aboutRoute } from '../base/findings.ts';
 import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { findActionUpstream, listUpstreams } from './upstreams.ts';
 import {
@@ -115,18 +115,20 @@ const ALLOWABLE_REWRITE_OUTCOMES: readonly RewriteOutcome[] = ['sometimes-fails'
 const checkRewritePathWithSplits = (
   route: WeightedRoute,
   { rule, path, entry, upstream }: ConvertedRule,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const rewritePath = entry.action?.proxy?.rewritePath;
-  if (!rewritePath) return [];
+  if (!rewritePath) return;
   const outcome = predictRewriteWithSplits(path, rewritePath, upstream);
   if (outcome !== 'unchanged') {
     const [text, advice] = REWRITE_MESSAGES[outcome];
     const options = ALLOWABLE_REWRITE_OUTCOMES.includes(outcome) ? { allow: 'rewritePath' } : {};
-    return [createRouteFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, options)];
+    report('f5-rewrite-path', { ...aboutRoute(route, `: ${rule.text} ${text}`), advice, ...options });
+    return;
   }
-  if (!path.startsWith('~*')) return [];
+  if (!path.startsWith('~*')) return;
   const text = `: ${rule.text} has a rewritePath and a case-insensitive path. With splits, requests in a different case get a 500 instead of reaching the application unrewritten`;
-  return [createRouteFinding('f5-rewrite-path', route, text, null, { severity: 'warning' })];
+  report('f5-rewrite-path', { ...aboutRoute(route, text), severity: 'warning' });
 };
 
 interface RegexPathPrefix {
@@ -158,12 +160,12 @@ const checkRegexPathOrder = (
   route: WeightedRoute,
   convertedRule: ConvertedRule,
   convertedRules: readonly ConvertedRule[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const pathPrefix = parseRegexPathPrefix(convertedRule.path);
-  if (pathPrefix === null) return [];
+  if (pathPrefix === null) return;
   const convertedIndexes = new Set(convertedRules.map(({ routeIndex }) => routeIndex));
   const earlierRoutes = listVirtualServerRoutes(route.object).slice(0, convertedRule.routeIndex);
-  const findings: Finding[] = [];
   for (const [index, earlierRoute] of earlierRoutes.entries()) {
     if (convertedIndexes.has(index) || !isSingleActionRoute(earlierRoute)) continue;
     const earlierPrefix = parseRegexPathPrefix(earlierRoute.path ?? '');
@@ -175,9 +177,8 @@ const checkRegexPathOrder = (
     const text = `: ${formatRouteFieldPath(route.object, index)} is a regex path listed before ${convertedRule.rule.text}. With splits, the later rule takes precedence and gets ${takesAllRequests ? 'all of its requests' : 'the requests that match both'}`;
     const advice = 'Use a prefix for the earlier path. `^~ /pay/cards` takes precedence in any position.';
     const severity = takesAllRequests ? 'error' : 'warning';
-    findings.push(createRouteFinding('f5-regex-order', route, text, advice, { severity }));
+    report('f5-regex-order', { ...aboutRoute(route, text), advice, severity });
   }
-  return findings;
 };
 
 const BYTES_PER_UNIT: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
@@ -195,44 +196,38 @@ const parseNginxSize = (size: string): number | null => {
  * moves to the split's internal NGINX location. NGINX checks the size earlier, in the path's own location, so large
  * requests get a 413. https://github.com/nginx/kubernetes-ingress/issues/7937
  */
-const checkBodySizeLimit = (route: WeightedRoute, { rule, upstream }: ConvertedRule): readonly Finding[] => {
+const checkBodySizeLimit = (route: WeightedRoute, { rule, upstream }: ConvertedRule, report: ReportFinding): void => {
   const size = upstream['client-max-body-size'] ?? '';
   const serverSnippets = getVirtualServerSpec(route.object)['server-snippets'] ?? '';
-  if ((parseNginxSize(size) ?? 0) <= DEFAULT_MAX_BODY_BYTES || serverSnippets.includes('client_max_body_size'))
-    return [];
+  if ((parseNginxSize(size) ?? 0) <= DEFAULT_MAX_BODY_BYTES || serverSnippets.includes('client_max_body_size')) return;
   const text = `: ${rule.text} accepts request bodies of ${size === '0' ? 'any size' : `up to ${size}`} through its upstream's client-max-body-size. With splits, the server limit (default 1m) applies first and larger requests get a 413, on stable too`;
   const advice = `Add \`server-snippets: client_max_body_size ${size};\` to the VirtualServer spec (the controller needs \`-enable-snippets\`), or use \`route: replicas\`.`;
-  return [createRouteFinding('f5-body-size', route, text, advice, { allow: 'client-max-body-size' })];
+  report('f5-body-size', { ...aboutRoute(route, text), advice, allow: 'client-max-body-size' });
 };
 
 /** With splits, `$uri` is the internal path of the split's location, so hashing it sends all requests to one pod. */
-const checkUriHashBalancing = (route: WeightedRoute, { rule, upstream }: ConvertedRule): readonly Finding[] => {
-  if (!/^\s*hash\s.*\$\{?(document_)?uri\b/.test(upstream['lb-method'] ?? '')) return [];
-  return [
-    createRouteFinding(
-      'f5-uri-hash',
-      route,
-      `: ${rule.text} uses an upstream whose lb-method hashes $uri. With splits, $uri is the same for all requests, so one stable pod would get them all`,
-      'Use `hash $request_uri` instead.',
-      { allow: 'lb-method' },
-    ),
-  ];
+const checkUriHashBalancing = (
+  route: WeightedRoute,
+  { rule, upstream }: ConvertedRule,
+  report: ReportFinding,
+): void => {
+  if (!/^\s*hash\s.*\$\{?(document_)?uri\b/.test(upstream['lb-method'] ?? '')) return;
+  const text = `: ${rule.text} uses an upstream whose lb-method hashes $uri. With splits, $uri is the same for all requests, so one stable pod would get them all`;
+  report('f5-uri-hash', { ...aboutRoute(route, text), advice: 'Use `hash $request_uri` instead.', allow: 'lb-method' });
 };
 
 /** Matches NGINX directives that depend on the request path, or that are invalid in a split's location. */
 const PATH_DEPENDENT_DIRECTIVES = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_files|alias|root)\s/;
 
-const checkLocationSnippets = (route: WeightedRoute, { rule, entry }: ConvertedRule): readonly Finding[] => {
-  if (!PATH_DEPENDENT_DIRECTIVES.test((entry['location-snippets'] ?? '').replace(/#.*/g, ''))) return [];
-  return [
-    createRouteFinding(
-      'f5-location-snippets',
-      route,
-      `: ${rule.text} has location-snippets that depend on the path. With splits they see a different path, so they misbehave, on stable too, or NGINX rejects its whole configuration`,
+const checkLocationSnippets = (route: WeightedRoute, { rule, entry }: ConvertedRule, report: ReportFinding): void => {
+  if (!PATH_DEPENDENT_DIRECTIVES.test((entry['location-snippets'] ?? '').replace(/#.*/g, ''))) return;
+  const text = `: ${rule.text} has location-snippets that depend on the path. With splits they see a different path, so they misbehave, on stable too, or NGINX rejects its whole configuration`;
+  report('f5-location-snippets', {
+    ...aboutRoute(route, text),
+    advice:
       'Remove `$uri`, `rewrite` and `location` from them (`$request_uri` is not affected), or use `route: replicas`.',
-      { allow: 'location-snippets' },
-    ),
-  ];
+    allow: 'location-snippets',
+  });
 };
 
 /**
@@ -240,23 +235,24 @@ const checkLocationSnippets = (route: WeightedRoute, { rule, entry }: ConvertedR
  * itself proxies to an upstream, which is not the case with `splits` (ngx_http_proxy_module, proxy_pass:
  * auto_redirect).
  */
-const checkTrailingSlashRedirect = (route: WeightedRoute, { rule, path }: ConvertedRule): readonly Finding[] => {
+const checkTrailingSlashRedirect = (
+  route: WeightedRoute,
+  { rule, path }: ConvertedRule,
+  report: ReportFinding,
+): void => {
   const [, trimmedPath] = /^(?:\^~\s*)?(\/.*[^/])\/$/.exec(path) ?? [];
   const paths = listVirtualServerRoutes(route.object).map((entry) => entry.path ?? '');
   if (trimmedPath === undefined || paths.some((otherPath) => otherPath.replace(/^(=|\^~)\s*/, '') === trimmedPath))
-    return [];
-  return [
-    createRouteFinding(
-      'f5-trailing-slash',
-      route,
-      `: ${rule.text} has the path ${trimmedPath}/. With splits, NGINX no longer redirects ${trimmedPath} to it`,
-      [
-        'If clients rely on the redirect, add this route to the VirtualServer:',
-        `- path: = ${trimmedPath}`,
-        `  action: { redirect: { url: "\${scheme}://\${host}${trimmedPath}/", code: 301 } }`,
-      ].join('\n'),
-    ),
-  ];
+    return;
+  const text = `: ${rule.text} has the path ${trimmedPath}/. With splits, NGINX no longer redirects ${trimmedPath} to it`;
+  report('f5-trailing-slash', {
+    ...aboutRoute(route, text),
+    advice: [
+      'If clients rely on the redirect, add this route to the VirtualServer:',
+      `- path: = ${trimmedPath}`,
+      `  action: { redirect: { url: "\${scheme}://\${host}${trimmedPath}/", code: 301 } }`,
+    ].join('\n'),
+  });
 };
 
 /**
@@ -264,28 +260,25 @@ const checkTrailingSlashRedirect = (route: WeightedRoute, { rule, path }: Conver
  * a regex path for an `action`, but not for `splits` (generateDefaultSplitsConfig takes the path without generatePath).
  * NGINX ends an unquoted token at a brace, a semicolon or a space.
  */
-const checkUnquotedRegexPath = (route: WeightedRoute, { rule, path }: ConvertedRule): readonly Finding[] => {
-  if (!/[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')) return [];
-  return [
-    createRouteFinding(
-      'f5-unquoted-regex',
-      route,
-      `: ${rule.text} has a path with braces, spaces, quotes or a semicolon. With splits, the controller does not quote it and NGINX rejects its whole configuration, for other hosts too`,
-      'Rewrite the regex without them (`[0-9][0-9]` instead of `[0-9]{2}`), or use `route: replicas`.',
-    ),
-  ];
+const checkUnquotedRegexPath = (route: WeightedRoute, { rule, path }: ConvertedRule, report: ReportFinding): void => {
+  if (!/[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')) return;
+  const text = `: ${rule.text} has a path with braces, spaces, quotes or a semicolon. With splits, the controller does not quote it and NGINX rejects its whole configuration, for other hosts too`;
+  report('f5-unquoted-regex', {
+    ...aboutRoute(route, text),
+    advice: 'Rewrite the regex without them (`[0-9][0-9]` instead of `[0-9]{2}`), or use `route: replicas`.',
+  });
 };
 
 /** Checks how rewriting an `action` as `splits` would affect stable's traffic. */
-export const checkNginxSplitsSideEffects = (route: WeightedRoute): readonly Finding[] => {
+export const checkNginxSplitsSideEffects = (route: WeightedRoute, report: ReportFinding): void => {
   const convertedRules = listRoutesToRewriteAsSplits(route);
-  return convertedRules.flatMap((convertedRule) => [
-    ...checkUnquotedRegexPath(route, convertedRule),
-    ...checkRewritePathWithSplits(route, convertedRule),
-    ...checkBodySizeLimit(route, convertedRule),
-    ...checkUriHashBalancing(route, convertedRule),
-    ...checkLocationSnippets(route, convertedRule),
-    ...checkTrailingSlashRedirect(route, convertedRule),
-    ...checkRegexPathOrder(route, convertedRule, convertedRules),
-  ]);
+  for (const convertedRule of convertedRules) {
+    checkUnquotedRegexPath(route, convertedRule, report);
+    checkRewritePathWithSplits(route, convertedRule, report);
+    checkBodySizeLimit(route, convertedRule, report);
+    checkUriHashBalancing(route, convertedRule, report);
+    checkLocationSnippets(route, convertedRule, report);
+    checkTrailingSlashRedirect(route, convertedRule, report);
+    checkRegexPathOrder(route, convertedRule, convertedRules, report);
+  }
 };

@@ -1,6 +1,6 @@
-import type { Finding } from '../../../base/findings/finding.ts';
-import { buildSplitsConnectionsFinding, createRouteFinding } from '../base/findings.ts';
-import type { RouteAdapter, RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { aboutRoute, reportSplitsConnections } from '../base/findings.ts';
+import type { RouteCheck, RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend } from '../base/weighted/rules.ts';
 import { listRouteGatewayProfiles } from './profiles.ts';
 import {
@@ -45,36 +45,27 @@ const listFiltersUnsupportedByLinkerd = (rule: HttpRouteRule): readonly string[]
  * An unsupported filter is an error if Linkerd is the route's only implementation, because no traffic would be split.
  * It is only a warning if a gateway also serves the route.
  */
-const checkLinkerdFilters = (route: WeightedRoute): readonly Finding[] => {
+const checkLinkerdFilters = (route: WeightedRoute, report: ReportFinding): void => {
   const profiles = listRouteGatewayProfiles(route.object).map(({ name }) => name);
-  if (!profiles.includes('linkerd')) return [];
+  if (!profiles.includes('linkerd')) return;
   const isLinkerdOnly = profiles.every((name) => name === 'linkerd');
   const options = isLinkerdOnly ? { allow: `${route.ref.kind}/${route.ref.name}` } : ({ severity: 'warning' } as const);
-  const findings: Finding[] = [];
   for (const [index, rule] of listGatewayRouteRules(route.object).entries()) {
     const types = listFiltersUnsupportedByLinkerd(rule);
     if (types.length === 0) continue;
     const text = `: spec.rules[${index}] has the filter ${types.join(' and ')}, which Linkerd does not support. It ignores the whole route, so no traffic would be split`;
     const advice = `Remove ${types.join(' and ')}. If the rule is for another Service, move it to a separate route.`;
-    findings.push(createRouteFinding('linkerd-unsupported-filter', route, text, advice, options));
+    report('linkerd-unsupported-filter', { ...aboutRoute(route, text), advice, ...options });
   }
-  return findings;
 };
 
 /**
  * A route whose parent is a Linkerd Server sees requests only after their pod has been chosen, so it cannot split
  * traffic: https://linkerd.io/2/reference/httproute/
  */
-const checkLinkerdInboundRoute = (route: WeightedRoute): Finding | null => {
+const isLinkerdInboundRoute = (route: WeightedRoute): boolean => {
   const parents = getGatewayRouteSpec(route.object).parentRefs ?? [];
-  const isInbound = parents.every(({ group, kind }) => kind === 'Server' && group === 'policy.linkerd.io');
-  if (parents.length === 0 || !isInbound) return null;
-  return createRouteFinding(
-    'linkerd-inbound-route',
-    route,
-    ' has a Linkerd Server as its parent. Such a route authorises inbound requests and does not split traffic',
-    'Use a route whose parent is the Service or a Gateway, or use `route: replicas`.',
-  );
+  return parents.length > 0 && parents.every(({ group, kind }) => kind === 'Server' && group === 'policy.linkerd.io');
 };
 
 /**
@@ -87,81 +78,75 @@ const isIstioWaypointMissing = (statuses: readonly RouteParentStatus[]): boolean
   );
 
 /** Warns about a route whose parent is a Service, because only the traffic of callers in the mesh is split. */
-const checkMeshParents = (route: WeightedRoute): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkMeshParents = (route: WeightedRoute, report: ReportFinding): void => {
   for (const { text, statuses, isMesh } of listRouteParents(route)) {
     if (!isMesh) continue;
-    findings.push(
-      createRouteFinding(
-        'route-partial-split',
-        route,
-        `: its parent is ${text}, so only in-mesh callers are split. Other callers stay on stable`,
-      ),
-    );
+    const problem = `: its parent is ${text}, so only in-mesh callers are split. Other callers stay on stable`;
+    report('route-partial-split', aboutRoute(route, problem));
     if (isIstioWaypointMissing(statuses))
-      findings.push(
-        createRouteFinding(
-          'istio-no-waypoint',
-          route,
-          `: ${text} has no Istio waypoint, so callers in ambient mode are not split`,
+      report('istio-no-waypoint', {
+        ...aboutRoute(route, `: ${text} has no Istio waypoint, so callers in ambient mode are not split`),
+        advice:
           'Set the label `istio.io/use-waypoint` on the Service or its namespace. Callers with a sidecar do not need a waypoint.',
-        ),
-      );
+      });
   }
-  return findings;
 };
 
-const buildSharedClusterPersistenceFinding = (route: WeightedRoute, rule: RouteRule): Finding => {
-  if (rule.backends.some(({ fields }) => listFilterTypes(fields).length > 0))
-    return createRouteFinding(
-      'route-pod-affinity',
-      route,
-      `: ${rule.text} has sessionPersistence and a backend with filters. This controller then picks the version for each request, and sessions lose their pod`,
-      'Move the filters from the backendRef to the rule.',
-    );
-  return createRouteFinding(
-    'route-version-affinity',
-    route,
-    `: ${rule.text} has sessionPersistence. Each session stays on its version until that has weight 0, and only new sessions follow the weight`,
-    "The canary's share lags behind its weight, so use steps that last as long as a typical session. With `mergeBackends`, requests can fail for a moment when the canary is added and removed. Exclude the Service with `mergeBackends.selector`.",
-    { routeAffinity: 'until-weight-0' },
-  );
+const reportSharedClusterPersistence = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
+  if (rule.backends.some(({ fields }) => listFilterTypes(fields).length > 0)) {
+    const text = `: ${rule.text} has sessionPersistence and a backend with filters. This controller then picks the version for each request, and sessions lose their pod`;
+    report('route-pod-affinity', {
+      ...aboutRoute(route, text),
+      advice: 'Move the filters from the backendRef to the rule.',
+    });
+  } else {
+    const text = `: ${rule.text} has sessionPersistence. Each session stays on its version until that has weight 0, and only new sessions follow the weight`;
+    report('route-version-affinity', {
+      ...aboutRoute(route, text),
+      advice:
+        "The canary's share lags behind its weight, so use steps that last as long as a typical session. With `mergeBackends`, requests can fail for a moment when the canary is added and removed. Exclude the Service with `mergeBackends.selector`.",
+      routeAffinity: 'until-weight-0',
+    });
+  }
 };
 
-const checkSessionPersistence = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
-  if (listGatewayRouteRules(route.object)[rule.index]?.sessionPersistence === undefined) return [];
+const checkSessionPersistence = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
+  if (listGatewayRouteRules(route.object)[rule.index]?.sessionPersistence === undefined) return;
   const profiles = listRouteGatewayProfiles(route.object);
-  if (profiles.every(({ sharesClusterPerRule }) => sharesClusterPerRule === true))
-    return [buildSharedClusterPersistenceFinding(route, rule)];
-  if (profiles.some(({ holdsPodOnly }) => holdsPodOnly === true))
-    return [
-      createRouteFinding(
-        'route-pod-affinity',
-        route,
-        `: ${rule.text} has sessionPersistence, which this controller applies to pods but not to versions. A user's requests can go to either version`,
-        'Keep session state where both versions can read it.',
-      ),
-    ];
-  return [
-    createRouteFinding(
-      'route-version-affinity',
-      route,
-      `: ${rule.text} has sessionPersistence. Users with a session on the canary stay there, even at weight 0`,
-      'After a rollback, they return to stable when the canary backend is removed.',
-      { routeAffinity: 'until-backend-removed' },
-    ),
-  ];
+  if (profiles.every(({ sharesClusterPerRule }) => sharesClusterPerRule === true)) {
+    reportSharedClusterPersistence(route, rule, report);
+  } else if (profiles.some(({ holdsPodOnly }) => holdsPodOnly === true)) {
+    const text = `: ${rule.text} has sessionPersistence, which this controller applies to pods but not to versions. A user's requests can go to either version`;
+    report('route-pod-affinity', {
+      ...aboutRoute(route, text),
+      advice: 'Keep session state where both versions can read it.',
+    });
+  } else {
+    const text = `: ${rule.text} has sessionPersistence. Users with a session on the canary stay there, even at weight 0`;
+    report('route-version-affinity', {
+      ...aboutRoute(route, text),
+      advice: 'After a rollback, they return to stable when the canary backend is removed.',
+      routeAffinity: 'until-backend-removed',
+    });
+  }
 };
 
 /** Checks a Gateway API route's status, and the settings in its rules that affect a traffic split. */
-export const checkGatewayApiRoute: NonNullable<RouteAdapter['check']> = (route, _serviceNames, isRolloutStarted) => {
-  if (isRolloutStarted) return checkParentsAcceptRoute(route, isRolloutStarted);
-  const inboundFinding = checkLinkerdInboundRoute(route);
-  if (inboundFinding !== null) return [inboundFinding];
+export const checkGatewayApiRoute: RouteCheck = (route, _serviceNames, isRolloutStarted, report) => {
+  if (!isRolloutStarted && isLinkerdInboundRoute(route)) {
+    const text =
+      ' has a Linkerd Server as its parent. Such a route authorises inbound requests and does not split traffic';
+    report('linkerd-inbound-route', {
+      ...aboutRoute(route, text),
+      advice: 'Use a route whose parent is the Service or a Gateway, or use `route: replicas`.',
+    });
+    return;
+  }
+  checkParentsAcceptRoute(route, isRolloutStarted, report);
+  if (isRolloutStarted) return;
 
-  const findings = [...checkParentsAcceptRoute(route, isRolloutStarted), ...checkMeshParents(route)];
-  if (['TLSRoute', 'TCPRoute'].includes(route.ref.kind)) findings.push(buildSplitsConnectionsFinding(route));
-  findings.push(...checkLinkerdFilters(route));
-  for (const rule of route.rules.filter(hasStableBackend)) findings.push(...checkSessionPersistence(route, rule));
-  return findings;
+  checkMeshParents(route, report);
+  if (['TLSRoute', 'TCPRoute'].includes(route.ref.kind)) reportSplitsConnections(route, report);
+  checkLinkerdFilters(route, report);
+  for (const rule of route.rules.filter(hasStableBackend)) checkSessionPersistence(route, rule, report);
 };

@@ -2,7 +2,7 @@
 // are ranked across all routes of a host: https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
 // `sticky.ts` and `preview.ts` check the rules within one route.
 
-import type { Finding } from '../../../base/findings/finding.ts';
+import { collectFindings } from '../../../base/findings/finding.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import {
   createListRef,
@@ -15,7 +15,7 @@ import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { NeighbourCheck } from '../../../base/ports/traffic-router.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
-import { createRouteFinding } from '../base/findings.ts';
+import { aboutRoute } from '../base/findings.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
 import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
 import { listRouteGatewayProfiles } from './profiles.ts';
@@ -105,30 +105,26 @@ export const outrankedRoutesCheck: NeighbourCheck = {
     findHeaderMatchInput(target) === null
       ? []
       : target.routes.flatMap((ref) => [createListRef(ref, ref.namespace), createListRef(ref, '')]),
-  check: (cache, target) => {
-    const input = findHeaderMatchInput(target);
-    if (input === null) return [];
-    const findings: Finding[] = [];
-    for (const route of listExistingRoutes(cache, target)) {
-      const { ref, object } = route;
-      for (const other of listOtherRoutes(cache, ref)) {
-        const hosts = compareHosts(object, other);
-        if (hosts === 'different' || !wouldLoseRequests(other, object, target)) continue;
-        const otherName = `${ref.kind} ${other.metadata.namespace}/${other.metadata.name}`;
-        const overlap =
-          hosts === 'same' ? 'has the same host and path' : 'has the same path and may have the same host';
-        const harmsUsers = hosts === 'same' && input !== 'preview';
-        findings.push(
-          createRouteFinding(
-            'route-outranks-other-route',
-            route,
-            `: \`${input}\` adds a header match that can outrank a rule of ${otherName}, which ${overlap}. Requests that match both would reach ${target.deployment} instead`,
-            `Give that rule its own host or path, or remove \`${input}\`.`,
-            harmsUsers ? { allow: `${ref.kind}/${other.metadata.name}` } : { severity: 'warning' },
-          ),
-        );
+  check: (cache, target) =>
+    collectFindings((report) => {
+      const input = findHeaderMatchInput(target);
+      if (input === null) return;
+      for (const route of listExistingRoutes(cache, target)) {
+        const { ref, object } = route;
+        for (const other of listOtherRoutes(cache, ref)) {
+          const hosts = compareHosts(object, other);
+          if (hosts === 'different' || !wouldLoseRequests(other, object, target)) continue;
+          const otherName = `${ref.kind} ${other.metadata.namespace}/${other.metadata.name}`;
+          const overlap =
+            hosts === 'same' ? 'has the same host and path' : 'has the same path and may have the same host';
+          const harmsUsers = hosts === 'same' && input !== 'preview';
+          const text = `: \`${input}\` adds a header match that can outrank a rule of ${otherName}, which ${overlap}. Requests that match both would reach ${target.deployment} instead`;
+          report('route-outranks-other-route', {
+            ...aboutRoute(route, text),
+            advice: `Give that rule its own host or path, or remove \`${input}\`.`,
+            ...(harmsUsers ? { allow: `${ref.kind}/${other.metadata.name}` } : { severity: 'warning' }),
+          });
+        }
       }
-    }
-    return findings;
-  },
+    }),
 };

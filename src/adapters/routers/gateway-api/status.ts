@@ -1,5 +1,5 @@
 // Reads the `status.parents` of a Gateway API route, to verify weights and to check that the route is served.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -165,26 +165,29 @@ const describeGatewayRouteRejection = (
   return null;
 };
 
-export const checkParentsAcceptRoute = (route: WeightedRoute, isRolloutStarted: boolean): readonly Finding[] => {
+export const checkParentsAcceptRoute = (
+  route: WeightedRoute,
+  isRolloutStarted: boolean,
+  report: ReportFinding,
+): void => {
   const routeName = formatObjectRef(route.ref);
-  const buildNotAcceptedFinding = (message: string, advice?: string): Finding =>
-    createFinding('route-not-accepted', { where: routeName, message, advice: advice ?? null });
   const parents = listRouteParents(route);
-  if (parents.length === 0) return [buildNotAcceptedFinding(`${routeName} has no parentRefs, so no Gateway serves it`)];
-
-  const findings: Finding[] = [];
+  if (parents.length === 0)
+    report('route-not-accepted', {
+      where: routeName,
+      message: `${routeName} has no parentRefs, so no Gateway serves it`,
+    });
   for (const { text, statuses } of parents) {
     if (statuses.length === 0)
-      findings.push(
-        buildNotAcceptedFinding(
-          `${text} has not reported a status for ${routeName}`,
+      report('route-not-accepted', {
+        where: routeName,
+        message: `${text} has not reported a status for ${routeName}`,
+        advice:
           'Check that its controller is running. If the parent no longer exists, remove it from spec.parentRefs, or weight changes cannot be confirmed.',
-        ),
-      );
+      });
     for (const status of statuses) {
       const rejection = describeGatewayRouteRejection(routeName, status, isRolloutStarted);
-      if (rejection !== null) findings.push(buildNotAcceptedFinding(`${text} ${rejection}`));
+      if (rejection !== null) report('route-not-accepted', { where: routeName, message: `${text} ${rejection}` });
     }
   }
-  return findings;
 };

@@ -1,13 +1,13 @@
 // Implements `sticky: true` for HTTPRoutes without using the experimental `sessionPersistence` field. That field pins
 // only pods in some controllers, and keeps sessions on the canary at weight 0
 // (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { getApiGroup } from '../../../base/kube/objects/objects.ts';
 import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
-import { createRouteFinding } from '../base/findings.ts';
+import { aboutRoute } from '../base/findings.ts';
 import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
-import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
+import { reportStickyUnsupported, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
 import { type CookieRuleFormat, createCookieRulesAdapter, type SourceRule } from '../base/sticky/cookie-rules.ts';
 import type { RouteAdapter } from '../base/weighted/adapter.ts';
 import { GATEWAY_PROFILES, type GatewayProfile, getGatewayProfile } from './profiles.ts';
@@ -59,65 +59,55 @@ const buildCookieMatchRule: CookieRuleFormat['copy'] = (_route, { name: _name, .
   backendRefs: [{ ...backend, weight: 1 }],
 });
 
-const checkControllerSupportsSticky = (route: StickyRoute): readonly Finding[] => {
-  if (listControllerProfiles(route).every(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name))) return [];
+const checkControllerSupportsSticky = (route: StickyRoute, report: ReportFinding): void => {
+  if (listControllerProfiles(route).every(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name))) return;
   const supportedTitles = GATEWAY_PROFILES.filter(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name)).map(
     ({ title }) => title.split(':')[0],
   );
-  return [
-    createRouteFinding(
-      'sticky-untested-controller',
-      route,
-      `: its controller is not known to support \`sticky\`. Known controllers: ${supportedTitles.join(', ')}`,
-      `Allow this if it supports ${RESPONSE_HEADER_MODIFIER} filters on backendRefs and RegularExpression header matches.`,
-      { allow: 'sticky-untested-controller' },
-    ),
-  ];
+  const text = `: its controller is not known to support \`sticky\`. Known controllers: ${supportedTitles.join(', ')}`;
+  report('sticky-untested-controller', {
+    ...aboutRoute(route, text),
+    advice: `Allow this if it supports ${RESPONSE_HEADER_MODIFIER} filters on backendRefs and RegularExpression header matches.`,
+    allow: 'sticky-untested-controller',
+  });
 };
 
 /** The cookie's filters give each backend a new Envoy cluster: https://github.com/envoyproxy/gateway/issues/9029 */
-const checkClusterReplacement = (route: StickyRoute): readonly Finding[] => {
-  if (!listControllerProfiles(route).some(({ sharesClusterPerRule }) => sharesClusterPerRule === true)) return [];
-  return [
-    createRouteFinding(
-      'sticky-replaces-clusters',
-      route,
-      ": Envoy Gateway replaces a rule's clusters when `sticky` starts and ends, and can fail requests for that moment",
-      'Without `mergeBackends`, `sessionPersistence` on the rule avoids that. Use it instead of `sticky`.',
-    ),
-  ];
+const checkClusterReplacement = (route: StickyRoute, report: ReportFinding): void => {
+  if (!listControllerProfiles(route).some(({ sharesClusterPerRule }) => sharesClusterPerRule === true)) return;
+  const text =
+    ": Envoy Gateway replaces a rule's clusters when `sticky` starts and ends, and can fail requests for that moment";
+  report('sticky-replaces-clusters', {
+    ...aboutRoute(route, text),
+    advice: 'Without `mergeBackends`, `sessionPersistence` on the rule avoids that. Use it instead of `sticky`.',
+  });
 };
 
-const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRule): readonly Finding[] => {
+const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRule, report: ReportFinding): void => {
   const { name, sessionPersistence }: HttpRouteRule = fields;
-  if (sessionPersistence !== undefined)
-    return [buildStickyUnsupportedFinding(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.')];
-  if (name === undefined) return [];
-  return [
-    createRouteFinding(
-      'sticky-named-rule',
-      route,
-      `: ${rule.text} has a name. Clients with a cookie use unnamed copies of it, so a policy that targets its \`sectionName\` would not apply to them`,
-      'Allow this if no policy targets the rule by name.',
-      { allow: 'sticky-named-rule' },
-    ),
-  ];
+  if (sessionPersistence !== undefined) {
+    reportStickyUnsupported(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.', report);
+    return;
+  }
+  if (name === undefined) return;
+  const text = `: ${rule.text} has a name. Clients with a cookie use unnamed copies of it, so a policy that targets its \`sectionName\` would not apply to them`;
+  report('sticky-named-rule', {
+    ...aboutRoute(route, text),
+    advice: 'Allow this if no policy targets the rule by name.',
+    allow: 'sticky-named-rule',
+  });
 };
 
-const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRule[]): readonly Finding[] => {
+const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRule[], report: ReportFinding): void => {
   const allRules = listGatewayRouteRules(route.object);
   const stableMatches = listRuleMatches(sources.map(({ fields }) => fields));
   const ruleCount = allRules.length + 2 * sources.length;
   const matchCount = listRuleMatches(allRules).length + 2 * stableMatches.length;
   if (ruleCount > HTTP_ROUTE_LIMITS.rules || matchCount > HTTP_ROUTE_LIMITS.matches) {
     const reason = `it would need ${ruleCount} rules with ${matchCount} matches, and the limits are ${HTTP_ROUTE_LIMITS.rules} and ${HTTP_ROUTE_LIMITS.matches}`;
-    return [
-      buildStickyUnsupportedFinding(
-        route,
-        reason,
-        'Split it into several HTTPRoutes. Each rule for the Service is copied twice.',
-      ),
-    ];
+    const advice = 'Split it into several HTTPRoutes. Each rule for the Service is copied twice.';
+    reportStickyUnsupported(route, reason, advice, report);
+    return;
   }
   const otherMatches = listRuleMatches(
     allRules.filter((_, index) => !sources.some(({ rule }) => rule.index === index)),
@@ -125,32 +115,28 @@ const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRu
   const overridesOtherRule = otherMatches.some((match) =>
     stableMatches.some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
   );
-  if (!overridesOtherRule) return [];
+  if (!overridesOtherRule) return;
   const reason = 'a cookie match would outrank a rule for another backend that has the same path';
-  return [buildStickyUnsupportedFinding(route, reason, 'Give that rule its own path, or remove `sticky`.')];
+  reportStickyUnsupported(route, reason, 'Give that rule its own path, or remove `sticky`.', report);
 };
 
-const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources) => {
+const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources, report) => {
   const { object, target } = route;
-  if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io')
-    return [
-      buildStickyUnsupportedFinding(route, 'only an HTTPRoute of gateway.networking.k8s.io does', 'Remove `sticky`.'),
-    ];
-  const findings: Finding[] = [];
+  if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io') {
+    reportStickyUnsupported(route, 'only an HTTPRoute of gateway.networking.k8s.io does', 'Remove `sticky`.', report);
+    return;
+  }
   // `sticky` cannot be combined with `preview`. The session cookie's rule and the preview's rule each have one more
   // header match than the user's rule. The Gateway API gives such a tie to the older route, so testers with stable's
   // cookie would not reach the preview.
   if (target.preview !== undefined && !routesUsersByHeaderOrCookie(target)) {
     const reason = "testers who have stable's cookie would not reach the preview";
-    findings.push(buildStickyUnsupportedFinding(route, reason, 'Remove `preview` or `sticky`.'));
+    reportStickyUnsupported(route, reason, 'Remove `preview` or `sticky`.', report);
   }
-  findings.push(
-    ...checkControllerSupportsSticky(route),
-    ...checkClusterReplacement(route),
-    ...checkCookieRuleConflicts(route, sources),
-  );
-  for (const source of sources) findings.push(...checkRuleSupportsSticky(route, source));
-  return findings;
+  checkControllerSupportsSticky(route, report);
+  checkClusterReplacement(route, report);
+  checkCookieRuleConflicts(route, sources, report);
+  for (const source of sources) checkRuleSupportsSticky(route, source, report);
 };
 
 export const createHttpRouteStickyAdapter = (rules: RouteAdapter['parseRules']): StickyAdapter =>

@@ -1,10 +1,10 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 import { asCount, asRecord, asString, isRecord } from '../../../base/util/shape.ts';
-import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { aboutRoute, reportPodAffinity } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
-import type { RouteAdapter, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
+import type { RouteCheck, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import {
   findUpstreamPort,
@@ -45,17 +45,6 @@ const listGlooStatuses = ({ object }: Pick<WeightedRoute, 'object'>): readonly G
 const formatGlooStatus = (route: WeightedRoute, { state, text }: GlooStatus): string =>
   `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${formatObjectRef(route.ref)}: ${text}`;
 
-/**
- * Reports a route that Gloo has not accepted. Before the first write, even a Gloo warning blocks the rollout, because
- * it could later be mistaken for one caused by the canary.
- */
-const buildNotAcceptedFinding = (route: WeightedRoute, glooStatus: GlooStatus): Finding =>
-  createFinding('route-not-accepted', {
-    where: formatObjectRef(route.ref),
-    message: formatGlooStatus(route, glooStatus),
-    advice: 'Fix the problem that Gloo reports, then retry.',
-  });
-
 /** A Gloo warning counts as pending, because it usually means that discovery has not created an Upstream yet. */
 export const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null => {
   const statuses = listGlooStatuses(route);
@@ -67,11 +56,12 @@ export const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null
   return { kind: 'pending', waitingFor: `Gloo to accept ${formatObjectRef(route.ref)} (${warning.text})`, taken: true };
 };
 
-const endOfLifeFinding = createFinding('router-end-of-life', {
-  where: 'route',
-  message: 'Open source Gloo Gateway reaches end of life on 2026-12-31 and gets no fixes after that',
-  advice: 'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
-});
+const reportEndOfLife = (report: ReportFinding): void =>
+  report('router-end-of-life', {
+    where: 'route',
+    message: 'Open source Gloo Gateway reaches end of life on 2026-12-31 and gets no fixes after that',
+    advice: 'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
+  });
 
 const listActionUpstreamNames = (action: GlooRouteAction | undefined): readonly string[] => {
   const multiDestinations = (action?.multi?.destinations ?? []).map(({ destination }) => destination);
@@ -94,16 +84,18 @@ const describeIndirectGlooDestinations = ({ object }: WeightedRoute): readonly s
     );
   });
 
-const checkIndirectGlooDestinations = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
-  if (route.rules.some(hasStableBackend)) return [];
+const checkIndirectGlooDestinations = (
+  route: WeightedRoute,
+  { service }: ServiceNames,
+  report: ReportFinding,
+): void => {
+  if (route.rules.some(hasStableBackend)) return;
   const advice = `Set \`route\` to the RouteTable that routes directly to Service ${service}. UpstreamGroups and static Upstreams are not supported; use \`kube\` destinations.`;
-  return describeIndirectGlooDestinations(route)
-    .slice(0, 3)
-    .map((text) => createRouteFinding('gloo-indirect-destination', route, `: ${text}`, advice));
+  for (const text of describeIndirectGlooDestinations(route).slice(0, 3))
+    report('gloo-indirect-destination', { ...aboutRoute(route, `: ${text}`), advice });
 };
 
-const checkUpstreamNameLength = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkUpstreamNameLength = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   for (const rule of route.rules) {
     for (const backend of listBackendsByRole(rule, 'stable')) {
       const port = findUpstreamPort(getBackendDestination(backend));
@@ -111,47 +103,44 @@ const checkUpstreamNameLength = (route: WeightedRoute, serviceNames: ServiceName
       if (port === undefined || canaryUpstreamName.length <= MAX_DISCOVERED_UPSTREAM_NAME_LENGTH) continue;
       const message = `: ${rule.text} uses an Upstream. The discovered Upstream of Service ${serviceNames.canaryService} would get a truncated name that cannot be predicted`;
       const advice = 'Reference the Service directly with `kube: { ref: { name, namespace }, port }`.';
-      findings.push(createRouteFinding('gloo-upstream-name', route, message, advice));
+      report('gloo-upstream-name', { ...aboutRoute(route, message), advice });
     }
   }
-  return findings;
 };
 
 /** Checks the `lbHash` and `subset` settings, which do not work as expected once the canary is a second destination. */
-const checkGlooAffinityAndSubsets = (route: WeightedRoute): readonly Finding[] => {
+const checkGlooAffinityAndSubsets = (route: WeightedRoute, report: ReportFinding): void => {
   const glooRoutes = listGlooRoutes(route.object);
-  const findings: Finding[] = [];
   for (const rule of route.rules.filter(hasStableBackend)) {
-    if (isRecord(glooRoutes[rule.index]?.options?.lbHash)) {
-      findings.push(buildPodAffinityFinding(route, `${rule.text}.options.lbHash`));
-    }
+    if (isRecord(glooRoutes[rule.index]?.options?.lbHash))
+      reportPodAffinity(route, `${rule.text}.options.lbHash`, report);
     // Gloo rejects a route whose subset is not defined by its Upstream (translator/route_config.go,
     // checkThatSubsetMatchesUpstream).
     if (listBackendsByRole(rule, 'stable').some((backend) => isRecord(getBackendDestination(backend).subset))) {
-      findings.push(
-        createRouteFinding(
-          'gloo-subset',
-          route,
-          `: ${rule.text} routes to a subset of the Service. The canary's Upstream has subsets only if Service annotations define them`,
-          'Route to the whole Service. The canary gets its own Service.',
-        ),
-      );
+      const text = `: ${rule.text} routes to a subset of the Service. The canary's Upstream has subsets only if Service annotations define them`;
+      report('gloo-subset', {
+        ...aboutRoute(route, text),
+        advice: 'Route to the whole Service. The canary gets its own Service.',
+      });
     }
   }
-  return findings;
 };
 
-export const checkGlooRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
+export const checkGlooRoute: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
+  // Before the first write, even a Gloo warning blocks the rollout, because it could later be mistaken for one caused
+  // by the canary.
   const problemStatus = listGlooStatuses(route).find(
     ({ state }) => state === 'Rejected' || (state === 'Warning' && !isRolloutStarted),
   );
-  const statusFindings = problemStatus === undefined ? [] : [buildNotAcceptedFinding(route, problemStatus)];
-  if (isRolloutStarted) return statusFindings;
-  return [
-    endOfLifeFinding,
-    ...statusFindings,
-    ...checkUpstreamNameLength(route, serviceNames),
-    ...checkGlooAffinityAndSubsets(route),
-    ...checkIndirectGlooDestinations(route, serviceNames),
-  ];
+  if (!isRolloutStarted) reportEndOfLife(report);
+  if (problemStatus !== undefined)
+    report('route-not-accepted', {
+      where: formatObjectRef(route.ref),
+      message: formatGlooStatus(route, problemStatus),
+      advice: 'Fix the problem that Gloo reports, then retry.',
+    });
+  if (isRolloutStarted) return;
+  checkUpstreamNameLength(route, serviceNames, report);
+  checkGlooAffinityAndSubsets(route, report);
+  checkIndirectGlooDestinations(route, serviceNames, report);
 };

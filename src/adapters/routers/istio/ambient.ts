@@ -1,5 +1,5 @@
 // Detects Istio's ambient mode, in which in-mesh calls may ignore a VirtualService.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import {
   createObjectRef,
@@ -58,22 +58,18 @@ const classifyMeshOrGatewayUse = (object: KubeObject): 'mesh' | 'both' | 'gatewa
  * In ambient mode there are no sidecars, so in-mesh calls ignore a VirtualService's weights unless there is a waypoint.
  * VirtualService support in waypoints is alpha: https://istio.io/latest/docs/ambient/usage/waypoint/
  */
-export const checkAmbientMode = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  if (!isStableInAmbientMode(cache, target)) return [];
-  const findings: Finding[] = [];
+export const checkAmbientMode = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
+  if (!isStableInAmbientMode(cache, target)) return;
   for (const { ref, object } of listExistingRoutes(cache, target)) {
     const scope = classifyMeshOrGatewayUse(object);
     if (scope === 'gateways') continue;
     const where = formatObjectRef(ref);
     const fact = `The pods of Deployment ${target.deployment} are in Istio ambient mode, where in-mesh calls ignore a VirtualService unless a waypoint supports it`;
-    findings.push(
-      createFinding('istio-ambient', {
-        where,
-        message: `${where}: ${fact}${scope === 'mesh' ? '' : '. Calls through a gateway are split'}`,
-        advice: `Create an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint). Then set \`route: httproute/NAME\`.`,
-        ...(scope === 'mesh' ? { allow: 'ambient' } : { severity: 'warning' }),
-      }),
-    );
+    report('istio-ambient', {
+      where,
+      message: `${where}: ${fact}${scope === 'mesh' ? '' : '. Calls through a gateway are split'}`,
+      advice: `Create an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint). Then set \`route: httproute/NAME\`.`,
+      ...(scope === 'mesh' ? { allow: 'ambient' } : { severity: 'warning' }),
+    });
   }
-  return findings;
 };

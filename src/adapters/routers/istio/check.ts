@@ -1,11 +1,11 @@
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asArray, asRecord, asString } from '../../../base/util/shape.ts';
-import { createRouteFinding } from '../base/findings.ts';
+import { aboutRoute } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
+import type { Backend, RouteCheck, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import {
   classifyDestinationHost,
@@ -81,8 +81,7 @@ const findOtherDeploymentSubset = (
 // The checks below report VirtualService settings that can block a rollout.
 
 /** Reports rules that delegate to another VirtualService, because their weights are in that object. */
-const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   for (const rule of route.rules) {
     const { delegate } = getVirtualServiceRuleFields(route, rule);
     if (delegate === undefined) continue;
@@ -93,29 +92,24 @@ const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames): 
     const advice = `If it routes to Service ${serviceNames.service}, add \`${routeInput}\` to \`route\`.`;
     if (route.rules.some(hasStableBackend)) {
       const text = `: ${clause}, whose weights are updated only if it is also listed in \`route\``;
-      findings.push(createRouteFinding('istio-delegate', route, text, advice, { severity: 'warning' }));
+      report('istio-delegate', { ...aboutRoute(route, text), advice, severity: 'warning' });
     } else {
-      findings.push(createRouteFinding('istio-delegate', route, `: ${clause}, which has the weights`, advice));
+      report('istio-delegate', { ...aboutRoute(route, `: ${clause}, which has the weights`), advice });
     }
   }
-  return findings;
 };
 
 /**
  * Envoy rejects a rule whose weights are all 0, together with all other routes in the same push. This was measured with
  * istiod and Envoy.
  */
-const checkAllZeroWeights = (route: WeightedRoute): readonly Finding[] =>
-  route.rules
-    .filter(({ backends }) => backends.length > 1 && backends.every(({ weight }) => weight === 0))
-    .map(({ text }) =>
-      createRouteFinding(
-        'istio-zero-weights',
-        route,
-        `: ${text} has several destinations and none has a weight above 0. Proxies reject it, which blocks all their route updates`,
-        'Give one of them a weight.',
-      ),
-    );
+const checkAllZeroWeights = (route: WeightedRoute, report: ReportFinding): void => {
+  for (const rule of route.rules) {
+    if (rule.backends.length < 2 || rule.backends.some(({ weight }) => weight !== 0)) continue;
+    const text = `: ${rule.text} has several destinations and none has a weight above 0. Proxies reject it, which blocks all their route updates`;
+    report('istio-zero-weights', { ...aboutRoute(route, text), advice: 'Give one of them a weight.' });
+  }
+};
 
 const listRuleStableSubsets = (rule: RouteRule): readonly (string | null)[] => [
   ...new Set(listBackendsByRole(rule, 'stable').map(({ fields }) => parseIstioDestination(fields)?.subset ?? null)),
@@ -125,18 +119,16 @@ const checkAmbiguousStableSubset = (
   route: WeightedRoute,
   rule: RouteRule,
   { service }: ServiceNames,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const subsets = listRuleStableSubsets(rule);
-  if (subsets.length < 2) return [];
+  if (subsets.length < 2) return;
   const names = subsets.slice(0, 5).map((subset) => truncateForMessage(subset ?? 'none'));
-  return [
-    createRouteFinding(
-      'istio-several-subsets',
-      route,
-      `: ${rule.text} splits Service ${service} between several subsets (${names.join(', ')}), so the stable subset is ambiguous`,
-      'Give one subset all of the weight during the rollout, or move the other pods to their own Service.',
-    ),
-  ];
+  const text = `: ${rule.text} splits Service ${service} between several subsets (${names.join(', ')}), so the stable subset is ambiguous`;
+  report('istio-several-subsets', {
+    ...aboutRoute(route, text),
+    advice: 'Give one subset all of the weight during the rollout, or move the other pods to their own Service.',
+  });
 };
 
 /**
@@ -148,51 +140,44 @@ const checkSharedServiceSubsets = (
   route: WeightedRoute,
   rule: RouteRule,
   serviceNames: ServiceNames,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { subsets, service } = serviceNames;
-  if (subsets === undefined) return [];
-  if (listRuleStableSubsets(rule).some((subset) => subset === null || !subsets.own.includes(subset)))
-    return [
-      createRouteFinding(
-        'istio-shared-service',
-        route,
-        `: ${rule.text} routes to pods of Service ${service} that are not all stable's`,
-        `Set \`subset: ${truncateForMessage(subsets.own[0] ?? '')}\` on its destination.`,
-      ),
-    ];
-  if (serviceNames.preview === undefined && serviceNames.mirrors === undefined) return [];
+  if (subsets === undefined) return;
+  if (listRuleStableSubsets(rule).some((subset) => subset === null || !subsets.own.includes(subset))) {
+    report('istio-shared-service', {
+      ...aboutRoute(route, `: ${rule.text} routes to pods of Service ${service} that are not all stable's`),
+      advice: `Set \`subset: ${truncateForMessage(subsets.own[0] ?? '')}\` on its destination.`,
+    });
+    return;
+  }
+  if (serviceNames.preview === undefined && serviceNames.mirrors === undefined) return;
   const otherBackend = rule.backends.find(
     (backend) => backend.weight > 0 && findOtherDeploymentSubset(route, backend, serviceNames) !== null,
   );
-  if (otherBackend === undefined) return [];
-  return [
-    createRouteFinding(
-      'istio-shared-service',
-      route,
-      `: ${rule.text} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`,
-      'Use weights only, or give these pods their own Service.',
-    ),
-  ];
+  if (otherBackend === undefined) return;
+  const text = `: ${rule.text} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`;
+  report('istio-shared-service', {
+    ...aboutRoute(route, text),
+    advice: 'Use weights only, or give these pods their own Service.',
+  });
 };
 
 /**
  * Reports a VirtualService that references the Service, but only through subsets that belong to other Deployments. The
  * generic message, that no rule routes to the Service, would be misleading here.
  */
-const checkStableSubsetIsRouted = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+const checkStableSubsetIsRouted = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   const backends = route.rules.flatMap((rule) => rule.backends);
   const otherSubsets = backends.flatMap((backend) => findOtherDeploymentSubset(route, backend, serviceNames) ?? []);
   const [stableSubset] = serviceNames.subsets?.own ?? [];
   if (stableSubset === undefined || otherSubsets.length === 0 || backends.some(({ role }) => role !== 'foreign'))
-    return [];
-  return [
-    createRouteFinding(
-      'istio-subset-unrouted',
-      route,
-      ` sends no traffic to stable, the subset ${truncateForMessage(stableSubset)} of Service ${serviceNames.service}. Its rules route only to ${formatNameList([...new Set(otherSubsets)].map(truncateForMessage))}`,
-      `Set \`deployment\` to the Deployment that gets the traffic, or route to \`subset: ${truncateForMessage(stableSubset)}\` first.`,
-    ),
-  ];
+    return;
+  const text = ` sends no traffic to stable, the subset ${truncateForMessage(stableSubset)} of Service ${serviceNames.service}. Its rules route only to ${formatNameList([...new Set(otherSubsets)].map(truncateForMessage))}`;
+  report('istio-subset-unrouted', {
+    ...aboutRoute(route, text),
+    advice: `Set \`deployment\` to the Deployment that gets the traffic, or route to \`subset: ${truncateForMessage(stableSubset)}\` first.`,
+  });
 };
 
 /** Reports existing mirrors, because mirrored requests count in the metrics of the version that receives them. */
@@ -200,31 +185,19 @@ const checkExistingMirrors = (
   route: WeightedRoute,
   rule: RouteRule,
   serviceNames: ServiceNames,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const roles = listMirrorDestinations(getVirtualServiceRuleFields(route, rule)).map(({ host }) =>
     classifyDestinationHost(host, route.ref.namespace, serviceNames),
   );
-  const findings: Finding[] = [];
-  if (roles.includes('canary'))
-    findings.push(
-      createRouteFinding(
-        'istio-existing-mirror',
-        route,
-        `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`,
-        'Remove the mirror.',
-      ),
-    );
-  if (roles.includes('stable'))
-    findings.push(
-      createRouteFinding(
-        'istio-existing-mirror',
-        route,
-        `: ${rule.text} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`,
-        null,
-        { severity: 'warning' },
-      ),
-    );
-  return findings;
+  if (roles.includes('canary')) {
+    const text = `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`;
+    report('istio-existing-mirror', { ...aboutRoute(route, text), advice: 'Remove the mirror.' });
+  }
+  if (roles.includes('stable')) {
+    const text = `: ${rule.text} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`;
+    report('istio-existing-mirror', { ...aboutRoute(route, text), severity: 'warning' });
+  }
 };
 
 // The next two functions warn about VirtualService settings whose effects users may not expect.
@@ -233,73 +206,55 @@ const checkExistingMirrors = (
  * Reports a partly qualified host such as `checkout.shop`, which may not resolve. Istiod treats any host with a dot as
  * fully qualified, and only expands a short name such as `checkout` (pilot/pkg/model, ResolveShortnameToFQDN).
  */
-const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
+const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   const hosts = listBackendsByRole(rule, 'stable').flatMap(({ fields }) => parseIstioDestination(fields)?.host ?? []);
-  return hosts
-    .filter((host) => [2, 3].includes(host.split('.').length))
-    .map((host) => {
-      const [name = ''] = host.split('.');
-      const advice = `Use the short name \`${name}\` or the FQDN \`${name}.NAMESPACE.svc.cluster.local\`.`;
-      return createRouteFinding(
-        'istio-partial-host',
-        route,
-        `: ${rule.text} uses the host ${truncateForMessage(host)}, which istiod treats as an FQDN and may not resolve`,
-        advice,
-      );
-    });
+  for (const host of hosts) {
+    if (![2, 3].includes(host.split('.').length)) continue;
+    const [name = ''] = host.split('.');
+    const advice = `Use the short name \`${name}\` or the FQDN \`${name}.NAMESPACE.svc.cluster.local\`.`;
+    const text = `: ${rule.text} uses the host ${truncateForMessage(host)}, which istiod treats as an FQDN and may not resolve`;
+    report('istio-partial-host', { ...aboutRoute(route, text), advice });
+  }
 };
 
-const collectRouteRuleWarnings = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
-  const findings = [...checkPartiallyQualifiedHosts(route, rule)];
-  if (getVirtualServiceRuleFields(route, rule).fault !== undefined)
-    findings.push(
-      createRouteFinding(
-        'istio-fault-injection',
-        route,
-        `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`,
-      ),
-    );
-  if (rule.section !== 'http')
-    findings.push(
-      createRouteFinding(
-        'route-splits-connections',
-        route,
-        `: ${rule.text} splits new connections only. Open connections stay on their current version`,
-      ),
-    );
-  return findings;
+const checkStableRule = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
+  checkPartiallyQualifiedHosts(route, rule, report);
+  if (getVirtualServiceRuleFields(route, rule).fault !== undefined) {
+    const text = `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`;
+    report('istio-fault-injection', aboutRoute(route, text));
+  }
+  if (rule.section !== 'http') {
+    const text = `: ${rule.text} splits new connections only. Open connections stay on their current version`;
+    report('route-splits-connections', aboutRoute(route, text));
+  }
 };
 
-const checkIstiodValidationErrors = (route: WeightedRoute): readonly Finding[] => {
+const checkIstiodValidationErrors = (route: WeightedRoute, report: ReportFinding): void => {
   const codes = listIstiodErrorCodes(route);
-  if (codes.length === 0) return [];
-  return [
-    createRouteFinding(
-      'route-not-accepted',
-      route,
-      `: istiod reports validation errors: ${codes.slice(0, 5).join(', ')}`,
-      'Run `istioctl analyze` for details.',
-      { severity: codes.includes(SCHEMA_VALIDATION_ERROR_CODE) ? 'error' : 'warning' },
-    ),
-  ];
+  if (codes.length === 0) return;
+  report('route-not-accepted', {
+    ...aboutRoute(route, `: istiod reports validation errors: ${codes.slice(0, 5).join(', ')}`),
+    advice: 'Run `istioctl analyze` for details.',
+    severity: codes.includes(SCHEMA_VALIDATION_ERROR_CODE) ? 'error' : 'warning',
+  });
 };
 
 /**
  * Checks a VirtualService for istiod's validation errors, and for settings in its rules that affect a traffic split.
  */
-export const checkIstioVirtualService: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
-  const findings = [...checkAllZeroWeights(route), ...checkIstiodValidationErrors(route)];
-  if (isRolloutStarted) return findings;
+export const checkIstioVirtualService: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
+  checkAllZeroWeights(route, report);
+  checkIstiodValidationErrors(route, report);
+  if (isRolloutStarted) return;
 
-  findings.push(...checkDelegatedRules(route, serviceNames));
+  checkDelegatedRules(route, serviceNames, report);
   for (const rule of route.rules) {
-    findings.push(...checkExistingMirrors(route, rule, serviceNames));
-    findings.push(...checkSharedServiceSubsets(route, rule, serviceNames));
+    checkExistingMirrors(route, rule, serviceNames, report);
+    checkSharedServiceSubsets(route, rule, serviceNames, report);
   }
   for (const rule of route.rules.filter(hasStableBackend)) {
-    findings.push(...checkAmbiguousStableSubset(route, rule, serviceNames));
-    findings.push(...collectRouteRuleWarnings(route, rule));
+    checkAmbiguousStableSubset(route, rule, serviceNames, report);
+    checkStableRule(route, rule, report);
   }
-  findings.push(...checkStableSubsetIsRouted(route, serviceNames));
-  return findings;
+  checkStableSubsetIsRouted(route, serviceNames, report);
 };

@@ -2,7 +2,7 @@
 // pilot/pkg/networking/core/route/route.go). A DestinationRule's `consistentHash` is not used, because it picks a pod
 // only after the weights have picked a destination (envoyproxy/envoy#8167).
 import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
+import { reportStickyUnsupported, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
 import { type CookieRuleFormat, createCookieRulesAdapter } from '../base/sticky/cookie-rules.ts';
 import type { RouteAdapter } from '../base/weighted/adapter.ts';
 import { parseIstioDestination } from './destinations.ts';
@@ -45,10 +45,10 @@ export const createVirtualServiceStickyAdapter = (rules: RouteAdapter['parseRule
     matches: 'match',
     headers: 'headers',
     position: 'before',
-    check: (route, sources) => {
-      if (sources.length > 0) return [];
+    check: (route, sources, report) => {
+      if (sources.length > 0) return;
       const reason = `no rule in spec.http routes to Service ${route.target.service}`;
-      return [buildStickyUnsupportedFinding(route, reason, 'Remove `sticky`.')];
+      reportStickyUnsupported(route, reason, 'Remove `sticky`.', report);
     },
     formatFieldPath: (route) => `spec.http[${buildStickyRuleName(route)}]`,
     backendField: ({ text }, { fields }) => `${text}.route[destination.host=${parseIstioDestination(fields)?.host}]`,

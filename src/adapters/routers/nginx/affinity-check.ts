@@ -1,19 +1,24 @@
 // Checks an Ingress's own cookie affinity, and whether `sticky` can add one. Source paths refer to ingress-nginx 1.11.0.
 
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { listNginxAnnotationNames, readNginxAnnotation } from '../../../base/kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
-import { createRouteFinding } from '../base/findings.ts';
+import { aboutRoute } from '../base/findings.ts';
 import type { TargetWithServices, UserRoute } from '../base/sibling/adapter.ts';
-import { buildStickyUnsupportedFinding } from '../base/sticky/adapter.ts';
+import { reportStickyUnsupported } from '../base/sticky/adapter.ts';
 import { listIngressesForService, sharesNginxUpstream, truncateIngressText } from './ingress.ts';
 import { isServedByTraefik } from './version.ts';
 
 export const hasCookieAffinity = (ingress: KubeObject): boolean =>
   readNginxAnnotation(ingress, 'affinity') === 'cookie';
 
-const buildOwnAffinityFinding = (userRoute: UserRoute, ingress: KubeObject, target: TargetWithServices): Finding => {
+const reportOwnAffinity = (
+  userRoute: UserRoute,
+  ingress: KubeObject,
+  target: TargetWithServices,
+  report: ReportFinding,
+): void => {
   const subjectClause =
     ingress === userRoute.object ? ' has' : `: Ingress ${ingress.metadata.name}, which also routes to the Service, has`;
   const advice = ["The canary's share lags behind its weight, so use steps that last as long as a typical session."];
@@ -26,23 +31,19 @@ const buildOwnAffinityFinding = (userRoute: UserRoute, ingress: KubeObject, targ
         'Without `affinity-mode: persistent`, sessions that began on an earlier canary join this one at the first weight.',
       );
   }
-  return createRouteFinding(
-    'route-version-affinity',
-    userRoute,
-    `${subjectClause} cookie affinity. Each session stays on its version, and only new sessions follow the weight`,
-    advice.join(' '),
-    { routeAffinity: 'until-weight-0' },
-  );
+  const text = `${subjectClause} cookie affinity. Each session stays on its version, and only new sessions follow the weight`;
+  report('route-version-affinity', {
+    ...aboutRoute(userRoute, text),
+    advice: advice.join(' '),
+    routeAffinity: 'until-weight-0',
+  });
 };
 
 /** The rollout's cookie would overwrite these annotations, activate them, or disable them. */
 const CONFLICTING_ANNOTATION = /^(?:affinity$|session-cookie-|upstream-hash-by$)/;
 
-const checkStickyCookieCanBeAdded = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
-  const findings: Finding[] = [];
-  const reject = (reason: string, advice: string): void => {
-    findings.push(buildStickyUnsupportedFinding(userRoute, reason, advice));
-  };
+const checkStickyCookieCanBeAdded = (userRoute: UserRoute, target: TargetWithServices, report: ReportFinding): void => {
+  const reject = (reason: string, advice: string): void => reportStickyUnsupported(userRoute, reason, advice, report);
   if (target.preview !== undefined && !routesUsersByHeaderOrCookie(target))
     reject("testers who have stable's cookie would not reach the preview", 'Remove `preview` or `sticky`.');
   const annotation = listNginxAnnotationNames(userRoute.object).find((name) => CONFLICTING_ANNOTATION.test(name));
@@ -58,24 +59,24 @@ const checkStickyCookieCanBeAdded = (userRoute: UserRoute, target: TargetWithSer
       continue;
     reject(`Ingress ${name} is split with it, but would set no cookie`, `Add nginx/${name} to \`route\`.`);
   }
-  return findings;
 };
 
 /**
  * All Ingresses for a Service port share one cookie, but only those with the annotation set it (controller.go,
  * getBackendServers). A cookie of the user is never replaced, because their pods may hold the sessions' data.
  */
-export const checkCookieAffinity = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
+export const checkCookieAffinity = (userRoute: UserRoute, target: TargetWithServices, report: ReportFinding): void => {
   const ingressWithAffinity = listIngressesForService(userRoute, target).find(hasCookieAffinity);
-  if (ingressWithAffinity === undefined)
-    return target.sticky === undefined ? [] : checkStickyCookieCanBeAdded(userRoute, target);
-  if (target.sticky === undefined || ingressWithAffinity === userRoute.object)
-    return [buildOwnAffinityFinding(userRoute, ingressWithAffinity, target)];
-  return [
-    buildStickyUnsupportedFinding(
+  if (ingressWithAffinity === undefined) {
+    if (target.sticky !== undefined) checkStickyCookieCanBeAdded(userRoute, target, report);
+  } else if (target.sticky === undefined || ingressWithAffinity === userRoute.object) {
+    reportOwnAffinity(userRoute, ingressWithAffinity, target, report);
+  } else {
+    reportStickyUnsupported(
       userRoute,
       `its cookie would replace that of Ingress ${ingressWithAffinity.metadata.name}, which also routes to the Service`,
       'Give both Ingresses the same affinity annotations, or remove `sticky`.',
-    ),
-  ];
+      report,
+    );
+  }
 };

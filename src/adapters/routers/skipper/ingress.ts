@@ -1,4 +1,4 @@
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { IngressPath } from '../../../base/kube/objects/built-in.ts';
 import {
   buildAddOperation,
@@ -11,7 +11,7 @@ import {
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { asCount, asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { aboutRoute, reportPodAffinity } from '../base/findings.ts';
 import { createIngressKind, getIngressSpec, hasIngressClass, listIngressPaths } from '../base/ingress.ts';
 import type {
   Backend,
@@ -285,34 +285,27 @@ const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule
 const isStableDefaultBackend = (object: KubeObject, { service }: ServiceNames): boolean =>
   getIngressSpec(object).defaultBackend?.service?.name === service;
 
-const checkDefaultBackend = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+const checkDefaultBackend = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   const { service } = serviceNames;
-  if (!isStableDefaultBackend(route.object, serviceNames)) return [];
-  return [
-    createRouteFinding(
-      'route-default-backend',
-      route,
-      `: spec.defaultBackend routes to Service ${service}, but only paths can be split`,
-      'Replace it with a rule for the path `/`.',
-    ),
-  ];
+  if (!isStableDefaultBackend(route.object, serviceNames)) return;
+  report('route-default-backend', {
+    ...aboutRoute(route, `: spec.defaultBackend routes to Service ${service}, but only paths can be split`),
+    advice: 'Replace it with a rule for the path `/`.',
+  });
 };
 
-const checkTrafficPredicateAnnotation = (route: WeightedRoute): readonly Finding[] => {
-  if (!hasTrafficPredicate(route.object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '')) return [];
-  return [
-    createRouteFinding(
-      'skipper-traffic-predicate',
-      route,
-      `: annotation ${SKIPPER_PREDICATE_ANNOTATION} has a Traffic() predicate, which cannot be combined with weights`,
-      `Use weights in ${BACKEND_WEIGHTS_ANNOTATION} instead.`,
-    ),
-  ];
+const checkTrafficPredicateAnnotation = (route: WeightedRoute, report: ReportFinding): void => {
+  if (!hasTrafficPredicate(route.object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '')) return;
+  const text = `: annotation ${SKIPPER_PREDICATE_ANNOTATION} has a Traffic() predicate, which cannot be combined with weights`;
+  report('skipper-traffic-predicate', {
+    ...aboutRoute(route, text),
+    advice: `Use weights in ${BACKEND_WEIGHTS_ANNOTATION} instead.`,
+  });
 };
 
-const checkConsistentHashAnnotation = (route: WeightedRoute): readonly Finding[] => {
-  if (route.object.metadata.annotations?.[LOAD_BALANCER_ANNOTATION] !== CONSISTENT_HASH) return [];
-  return [buildPodAffinityFinding(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`)];
+const checkConsistentHashAnnotation = (route: WeightedRoute, report: ReportFinding): void => {
+  if (route.object.metadata.annotations?.[LOAD_BALANCER_ANNOTATION] !== CONSISTENT_HASH) return;
+  reportPodAffinity(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`, report);
 };
 
 /** Creates a function that counts the backends which share a rule's Ingress path. */
@@ -365,14 +358,12 @@ export const skipperIngressAdapter: RouteAdapter = {
   },
   encode: ({ object }, operations, shouldTestOldText) =>
     mergeSkipperIngressOperations(object, BACKEND_WEIGHTS_ANNOTATION, operations, shouldTestOldText),
-  check: (route, serviceNames, isRolloutStarted) => {
-    if (isRolloutStarted) return [];
-    return [
-      ...checkDefaultBackend(route, serviceNames),
-      ...checkTrafficPredicateAnnotation(route),
-      ...checkAnnotationRoutePriorities(route, createPathBackendCounter(route.object)),
-      ...checkConsistentHashAnnotation(route),
-    ];
+  check: (route, serviceNames, isRolloutStarted, report) => {
+    if (isRolloutStarted) return;
+    checkDefaultBackend(route, serviceNames, report);
+    checkTrafficPredicateAnnotation(route, report);
+    checkAnnotationRoutePriorities(route, createPathBackendCounter(route.object), report);
+    checkConsistentHashAnnotation(route, report);
   },
   listWrittenFields: ({ text }, { canaryService }) => [
     `${text}[${canaryService}]`,

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import {
   buildAddOperation,
   buildRemoveOperation,
@@ -8,7 +8,7 @@ import {
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { problem, type Result } from '../../../base/util/units.ts';
-import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { aboutRoute, reportPodAffinity } from '../base/findings.ts';
 import { createRouteKind } from '../base/kinds.ts';
 import type { BackendRole, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import {
@@ -188,44 +188,36 @@ const removeCanaryBackendDefinitions = (
   ];
 };
 
-const checkCanaryBackendNameConflict = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+const checkCanaryBackendNameConflict = (
+  route: WeightedRoute,
+  serviceNames: ServiceNames,
+  report: ReportFinding,
+): void => {
   const definitions = classifyRouteGroupBackends(route.object, serviceNames);
   const conflictingDefinition = definitions.find(
     ({ name, role }) =>
       role === 'canary' ||
       definitions.some((candidate) => candidate.role === 'stable' && toCanaryBackendName(candidate.name) === name),
   );
-  if (conflictingDefinition === undefined) return [];
-  return [
-    createRouteFinding(
-      'route-name-conflict',
-      route,
-      `: spec.backends already defines ${conflictingDefinition.name}, the backend name needed for Service ${serviceNames.canaryService}`,
-      'Remove or rename it.',
-    ),
-  ];
+  if (conflictingDefinition === undefined) return;
+  const text = `: spec.backends already defines ${conflictingDefinition.name}, the backend name needed for Service ${serviceNames.canaryService}`;
+  report('route-name-conflict', { ...aboutRoute(route, text), advice: 'Remove or rename it.' });
 };
 
-const checkTrafficPredicates = (route: WeightedRoute): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkTrafficPredicates = (route: WeightedRoute, report: ReportFinding): void => {
   for (const [index, { predicates }] of listRouteGroupRoutes(route.object).entries()) {
     if (!predicates?.some(hasTrafficPredicate) || findStableBackendListForRoute(route, index) === undefined) continue;
-    findings.push(
-      createRouteFinding(
-        'skipper-traffic-predicate',
-        route,
-        `: spec.routes[${index}] splits its requests by a Traffic() predicate, which cannot be combined with weights`,
-        'Use backend weights instead.',
-      ),
-    );
+    const text = `: spec.routes[${index}] splits its requests by a Traffic() predicate, which cannot be combined with weights`;
+    report('skipper-traffic-predicate', { ...aboutRoute(route, text), advice: 'Use backend weights instead.' });
   }
-  return findings;
 };
 
-const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
-  classifyRouteGroupBackends(route.object, serviceNames)
-    .filter(({ role, fields }) => role === 'stable' && fields.algorithm === CONSISTENT_HASH)
-    .map(({ name }) => buildPodAffinityFinding(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`));
+const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
+  for (const { name, role, fields } of classifyRouteGroupBackends(route.object, serviceNames)) {
+    if (role === 'stable' && fields.algorithm === CONSISTENT_HASH)
+      reportPodAffinity(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`, report);
+  }
+};
 
 /** The adapter for Skipper's RouteGroups: https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
 export const routeGroupAdapter: RouteAdapter = {
@@ -244,14 +236,12 @@ export const routeGroupAdapter: RouteAdapter = {
   rename: ({ at, pair }) => [buildAddOperation(`${at}/backendName`, pair)],
   define: addCanaryBackendDefinitions,
   undefine: removeCanaryBackendDefinitions,
-  check: (route, serviceNames, isRolloutStarted) => {
-    if (isRolloutStarted) return [];
-    return [
-      ...checkCanaryBackendNameConflict(route, serviceNames),
-      ...checkTrafficPredicates(route),
-      ...checkRouteGroupPriorities(route),
-      ...checkConsistentHashBackends(route, serviceNames),
-    ];
+  check: (route, serviceNames, isRolloutStarted, report) => {
+    if (isRolloutStarted) return;
+    checkCanaryBackendNameConflict(route, serviceNames, report);
+    checkTrafficPredicates(route, report);
+    checkRouteGroupPriorities(route, report);
+    checkConsistentHashBackends(route, serviceNames, report);
   },
   listWrittenFields: (rule, _serviceNames, isScaled) => {
     const stableNames = listBackendsByRole(rule, 'stable').map(({ name }) => name);

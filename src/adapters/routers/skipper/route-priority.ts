@@ -1,7 +1,7 @@
 // Finds Skipper routes that would lose requests to the canary's route, because it has more predicates.
-import type { Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { createRouteFinding } from '../base/findings.ts';
+import { aboutRoute } from '../base/findings.ts';
 import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend } from '../base/weighted/rules.ts';
 import { countSkipperPredicates, stripEskipStringLiterals } from './predicates.ts';
@@ -37,22 +37,22 @@ export const wouldCanaryOutrankRoute = (
   );
 };
 
-const buildRoutePriorityFinding = (
+const reportRoutePriority = (
   route: WeightedRoute,
   stableLabel: string,
   otherLabel: string,
   backendCount: number,
-): Finding => ({
-  ...createRouteFinding(
-    'skipper-route-priority',
-    route,
-    `: ${otherLabel} has the same path as ${stableLabel} and too few extra predicates to keep its priority. Its requests could go to the canary`,
-    `Add the predicate \`Weight(${backendCount})\` to ${otherLabel} to keep its priority.`,
-  ),
-  // Users can override this finding with `allow`, because it does not apply if Skipper runs with
-  // `-kubernetes-backend-traffic-algorithm=traffic-segment-predicate`. A split then leaves route priorities unchanged.
-  allow: `${route.ref.kind}/${route.ref.name}`,
-});
+  report: ReportFinding,
+): void => {
+  const text = `: ${otherLabel} has the same path as ${stableLabel} and too few extra predicates to keep its priority. Its requests could go to the canary`;
+  report('skipper-route-priority', {
+    ...aboutRoute(route, text),
+    advice: `Add the predicate \`Weight(${backendCount})\` to ${otherLabel} to keep its priority.`,
+    // Users can override this finding with `allow`, because it does not apply if Skipper runs with
+    // `-kubernetes-backend-traffic-algorithm=traffic-segment-predicate`. A split then leaves route priorities unchanged.
+    allow: `${route.ref.kind}/${route.ref.name}`,
+  });
+};
 
 /**
  * Reads the path, methods and predicate count of a RouteGroup's route. Hosts are ignored, because all routes of a group
@@ -74,20 +74,17 @@ export const parseRouteGroupRouteRank = (
 };
 
 /** Reports the routes in the same RouteGroup that would lose requests to the canary's route. */
-export const checkRouteGroupPriorities = (route: WeightedRoute): readonly Finding[] => {
+export const checkRouteGroupPriorities = (route: WeightedRoute, report: ReportFinding): void => {
   const rankedRoutes = listRouteGroupRoutes(route.object).map(parseRouteGroupRouteRank);
-  const findings: Finding[] = [];
   for (const [index, stableRoute] of rankedRoutes.entries()) {
     const rule = findStableBackendListForRoute(route, index);
     if (rule === undefined) continue;
     const backendCount = rule.backends.length;
     for (const otherRoute of rankedRoutes) {
-      if (otherRoute.path === stableRoute.path && wouldCanaryOutrankRoute(stableRoute, otherRoute, backendCount)) {
-        findings.push(buildRoutePriorityFinding(route, stableRoute.text, otherRoute.text, backendCount));
-      }
+      if (otherRoute.path === stableRoute.path && wouldCanaryOutrankRoute(stableRoute, otherRoute, backendCount))
+        reportRoutePriority(route, stableRoute.text, otherRoute.text, backendCount, report);
     }
   }
-  return findings;
 };
 
 /**
@@ -111,9 +108,10 @@ export const wouldOutrankAnnotationRoute = ({ metadata }: KubeObject, extraPredi
 export const checkAnnotationRoutePriorities = (
   route: WeightedRoute,
   countBackends: (rule: RouteRule) => number,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const maxBackends = Math.max(0, ...route.rules.filter(hasStableBackend).map(countBackends));
-  if (!wouldOutrankAnnotationRoute(route.object, maxBackends)) return [];
+  if (!wouldOutrankAnnotationRoute(route.object, maxBackends)) return;
   const otherLabel = `a route in annotation ${SKIPPER_ROUTES_ANNOTATION}`;
-  return [buildRoutePriorityFinding(route, 'the paths', otherLabel, maxBackends)];
+  reportRoutePriority(route, 'the paths', otherLabel, maxBackends, report);
 };

@@ -1,6 +1,7 @@
+import { reportTo } from '../../../base/findings/finding.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
-import { buildPreviewUnsupportedFinding } from '../base/findings.ts';
+import { reportPreviewUnsupported } from '../base/findings.ts';
 import type { FindPublicAddress } from '../base/preview/adapter.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { withPreviewRoutes } from '../base/preview/sibling.ts';
@@ -33,11 +34,12 @@ const routeGroupRouter = withPreviewRules(skipperWeightedRouter, routeGroupPrevi
 const mixedKindsRouter: TrafficRouter = {
   ...skipperWeightedRouter,
   check: (cache, target, original) => {
-    const findings = skipperWeightedRouter.check(cache, target, original);
+    const findings = [...skipperWeightedRouter.check(cache, target, original)];
     const cohort = target.preview?.cohort;
     if (cohort === undefined || original !== undefined) return findings;
     const reason = 'the rollout uses both an Ingress and a RouteGroup';
-    return [...findings, ...target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort))];
+    for (const ref of target.routes) reportPreviewUnsupported(ref, reason, cohort, reportTo(findings));
+    return findings;
   },
 };
 

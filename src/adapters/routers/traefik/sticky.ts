@@ -10,8 +10,8 @@ import {
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 import {
-  buildStickyUnsupportedFinding,
   getStickyRoundSuffix,
+  reportStickyUnsupported,
   type StickyAdapter,
   type StickyRoute,
   type StickyVersion,
@@ -66,15 +66,14 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['parseRules'
   };
   return {
     kinds: 'TraefikService',
-    check: (route) => {
-      if (route.ref.kind === 'TraefikService') return [];
-      return [
-        buildStickyUnsupportedFinding(
-          route,
-          'Traefik has a cookie for the version only on a weighted TraefikService',
-          'Point an IngressRoute at a weighted TraefikService, and set `route` to that (docs/routers/traefik.md#sticky-sessions).',
-        ),
-      ];
+    check: (route, report) => {
+      if (route.ref.kind === 'TraefikService') return;
+      reportStickyUnsupported(
+        route,
+        'Traefik has a cookie for the version only on a weighted TraefikService',
+        'Point an IngressRoute at a weighted TraefikService, and set `route` to that (docs/routers/traefik.md#sticky-sessions).',
+        report,
+      );
     },
     recordOriginal: readStickyConfig,
     listPinnedVersions,

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import { reportTo } from '../../../../base/findings/finding.ts';
 import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
 import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
 import {
@@ -12,6 +12,7 @@ import type { Target } from '../../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../../../base/util/format.ts';
 import { type BasisPoints, ok } from '../../../../base/util/units.ts';
+import { aboutRoute } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';
 import { buildFencingTokenTest, buildUnchangedSpecTests, mergeOperationsIntoPatch } from '../patches.ts';
 
@@ -39,13 +40,6 @@ interface MirroredRoute {
   readonly object: KubeObject;
   readonly rules: readonly MirroredRule[];
 }
-
-const buildMirrorUnsupportedFinding = (ref: ObjectRef, reason: string): Finding =>
-  createFinding('mirror-route-unsupported', {
-    where: formatObjectRef(ref),
-    message: `${formatObjectRef(ref)} cannot mirror requests to the canary: ${reason}`,
-    advice: 'Leave `mirror` out.',
-  });
 
 /**
  * Adds traffic mirroring to a router. The route gets its mirror entries for the canary at the start of the rollout, at
@@ -83,10 +77,13 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
     abilities: { ...router.abilities, mirror: true },
     check: (cache, target, original) => {
       const findings = [...router.check(cache, target, original)];
+      const report = reportTo(findings);
       if (original !== undefined || target.mirrors !== true) return findings;
       for (const { ref, object } of listExistingRoutes(cache, target)) {
         const reason = adapter.describeObstacle(object, target.service ?? '');
-        if (reason !== null) findings.push(buildMirrorUnsupportedFinding(ref, reason));
+        if (reason === null) continue;
+        const text = ` cannot mirror requests to the canary: ${reason}`;
+        report('mirror-route-unsupported', { ...aboutRoute({ ref }, text), advice: 'Leave `mirror` out.' });
       }
       return findings;
     },

@@ -1,3 +1,4 @@
+import { reportTo } from '../../../../base/findings/finding.ts';
 import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
 import {
   buildAddOperation,
@@ -19,7 +20,7 @@ import type { Target } from '../../../../base/model/target.ts';
 import type { Cohort } from '../../../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok } from '../../../../base/util/units.ts';
-import { buildPreviewUnsupportedFinding } from '../findings.ts';
+import { reportPreviewUnsupported } from '../findings.ts';
 import { buildFencingTokenTest, mergeOperationsIntoPatch } from '../patches.ts';
 import type { RouteFieldValue } from '../sibling/adapter.ts';
 import type { FindPublicAddress } from './adapter.ts';
@@ -78,12 +79,13 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
     abilities: { ...router.abilities, header: true, cookie: true, headerPatterns: adapter.headerPatterns },
     preview: { permissions: [], ownPod: false, findPublicAddress: adapter.address ?? (() => null) },
     check: (cache, target, original) => {
-      const findings = router.check(cache, target, original);
+      const findings = [...router.check(cache, target, original)];
       if (original !== undefined || target.preview === undefined) return findings;
       const { cohort } = target.preview;
       const reason = adapter.describeObstacle(cohort);
       if (reason === null) return findings;
-      return [...findings, ...target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort))];
+      for (const ref of target.routes) reportPreviewUnsupported(ref, reason, cohort, reportTo(findings));
+      return findings;
     },
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(cache, target, original);

@@ -1,3 +1,4 @@
+import { reportTo } from '../../../../base/findings/finding.ts';
 import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
 import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
 import {
@@ -12,7 +13,7 @@ import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '
 import type { Target } from '../../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
-import { buildPreviewUnsupportedFinding, isRouteAnnotatedByThisRollout } from '../findings.ts';
+import { isRouteAnnotatedByThisRollout, reportPreviewUnsupported } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';
 import {
   applyPendingPatches,
@@ -99,7 +100,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       for (const { ref, object } of readRoutes(cache, target)) {
         if (isRouteAnnotatedByThisRollout({ object }, target)) continue;
         const insertion = adapter.open(object, service, service, preview.cohort);
-        if (!insertion.ok) findings.push(buildPreviewUnsupportedFinding(ref, insertion.problem, preview.cohort));
+        if (!insertion.ok) reportPreviewUnsupported(ref, insertion.problem, preview.cohort, reportTo(findings));
       }
       return findings;
     },

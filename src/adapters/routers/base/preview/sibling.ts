@@ -1,4 +1,4 @@
-import type { Finding } from '../../../../base/findings/finding.ts';
+import { type ReportFinding, reportTo } from '../../../../base/findings/finding.ts';
 import {
   type FencingGuard,
   type FencingToken,
@@ -37,7 +37,7 @@ import type { Target } from '../../../../base/model/target.ts';
 import type { Cohort, Verification } from '../../../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../../../base/util/units.ts';
-import { buildPreviewUnsupportedFinding, isRouteAnnotatedByThisRollout } from '../findings.ts';
+import { isRouteAnnotatedByThisRollout, reportPreviewUnsupported } from '../findings.ts';
 import { buildFencingTokenTest } from '../patches.ts';
 import { readUserRoute, type SiblingPair } from '../sibling/copies.ts';
 import { selectWeakestVerification } from '../status.ts';
@@ -194,17 +194,25 @@ const checkPreviewSupport = (
   cache: ObjectCache,
   target: Target,
   cohort: Cohort,
-): readonly Finding[] =>
-  target.routes.flatMap((ref) => {
+  report: ReportFinding,
+): void => {
+  for (const ref of target.routes) {
     const adapter = findPreviewAdapter(adapters, ref);
-    if (adapter === null) return [buildPreviewUnsupportedFinding(ref, `${ref.kind} cannot match on headers`, cohort)];
+    if (adapter === null) {
+      reportPreviewUnsupported(ref, `${ref.kind} cannot match on headers`, cohort, report);
+      continue;
+    }
     const object = getCachedObject(cache, ref);
-    if (object === null || isRouteAnnotatedByThisRollout({ object }, target)) return [];
+    if (object === null || isRouteAnnotatedByThisRollout({ object }, target)) continue;
     const content = adapter.copy(object, target.service ?? '', cohort);
-    if (!content.ok) return [buildPreviewUnsupportedFinding(ref, content.problem, cohort)];
+    if (!content.ok) {
+      reportPreviewUnsupported(ref, content.problem, cohort, report);
+      continue;
+    }
     const reason = adapter.describeObstacle?.(readUserRoute(cache, ref, object), cohort) ?? null;
-    return reason === null ? [] : [buildPreviewUnsupportedFinding(ref, reason, cohort)];
-  });
+    if (reason !== null) reportPreviewUnsupported(ref, reason, cohort, report);
+  }
+};
 
 /** Adds previews to a router by creating a preview route next to each of the user's routes. */
 export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly PreviewRouteAdapter[]): TrafficRouter => {
@@ -259,9 +267,10 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     listCreatedObjects: (target) => [...(router.listCreatedObjects?.(target) ?? []), ...listPreviewRouteRefs(target)],
     listReads: (target) => [...router.listReads(target), ...listPreviewRouteRefs(target)],
     check: (cache, target, original) => {
-      const findings = router.check(cache, target, original);
+      const findings = [...router.check(cache, target, original)];
       if (original !== undefined || target.preview === undefined) return findings;
-      return [...findings, ...checkPreviewSupport(adapters, cache, target, target.preview.cohort)];
+      checkPreviewSupport(adapters, cache, target, target.preview.cohort, reportTo(findings));
+      return findings;
     },
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(cache, target, original);

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import type { ManagedObjectContent } from '../../../../base/kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
 import type { ServiceHost } from '../../../../base/kube/objects/service-host.ts';
@@ -104,5 +104,10 @@ export interface SiblingRouteAdapter {
    * Runs the checks that are specific to this route kind, in addition to those for all routes. Called before the first
    * write and again during the rollout.
    */
-  readonly check: (userRoute: UserRoute, target: TargetWithServices, isRolloutStarted: boolean) => readonly Finding[];
+  readonly check: (
+    userRoute: UserRoute,
+    target: TargetWithServices,
+    isRolloutStarted: boolean,
+    report: ReportFinding,
+  ) => void;
 }

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
 import {
   buildTemporaryObjectDeleteRequest,
   MANAGED_BY_LABEL,
@@ -41,8 +41,10 @@ import {
 } from './copies.ts';
 
 /** Downgrades pre-flight errors that appeared during the rollout to warnings. */
-export const toRouteChangedWarnings = (findings: readonly Finding[]): readonly Finding[] =>
-  findings.map((finding) => ({ ...finding, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
+export const asRouteChangedWarnings =
+  (report: ReportFinding): ReportFinding =>
+  (_rule, details) =>
+    report('route-changed', { ...details, severity: 'warning', code: 'route-changed' });
 
 /** Defines a router that sets the canary weight on a copy of the user's route, such as a canary Ingress. */
 export interface SiblingRouterDefinition {
@@ -163,7 +165,8 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       const [firstRoute] = target.routes;
       return adapter.readsSiblings && firstRoute !== undefined ? [...refs, buildSameKindListRef(firstRoute)] : refs;
     },
-    check: (cache, target, original) => checkRoutesForCanaryCopies(cache, target, adapter, original),
+    check: (cache, target, original) =>
+      collectFindings((report) => checkRoutesForCanaryCopies(cache, target, adapter, original, report)),
     recordOriginal: (cache, target) =>
       Object.fromEntries(
         listRoutesWithCanaryCopies(cache, target, adapter).map(({ ref, userRoute }) => {

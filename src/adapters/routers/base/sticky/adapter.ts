@@ -1,10 +1,10 @@
-import type { Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
 import type { StickyCookie } from '../../../../base/model/sticky.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { Json } from '../../../../base/util/units.ts';
-import { createRouteFinding } from '../findings.ts';
+import { aboutRoute } from '../findings.ts';
 
 export type StickyVersion = 'stable' | 'canary';
 
@@ -29,7 +29,7 @@ export interface StickyAdapter {
   /** The route kinds that support sticky sessions, as text for messages. */
   readonly kinds: string;
   /** Checks that the route supports sticky sessions, before the first write. */
-  readonly check: (route: StickyRoute) => readonly Finding[];
+  readonly check: (route: StickyRoute, report: ReportFinding) => void;
   /**
    * Returns the route without the added rules that match the sticky session cookie. The code that sets weights must not
    * see them. All other rules keep their indexes.
@@ -58,8 +58,10 @@ export interface StickyAdapter {
 }
 
 /** Reports a route that does not support sticky sessions. `reason` completes the message after a colon. */
-export const buildStickyUnsupportedFinding = (
+export const reportStickyUnsupported = (
   route: Pick<StickyRoute, 'ref'>,
   reason: string,
   advice: string,
-): Finding => createRouteFinding('sticky-route-unsupported', route, ` does not support \`sticky\`: ${reason}`, advice);
+  report: ReportFinding,
+): void =>
+  report('sticky-route-unsupported', { ...aboutRoute(route, ` does not support \`sticky\`: ${reason}`), advice });

@@ -7,7 +7,7 @@
 // The rules that match the sticky session cookie stay in the route from the first canary backend to the end of the
 // rollout. While they are not needed, they match a value that no client has. Rule indexes therefore never move, which
 // keeps the rollback patch valid that was prepared in advance for the watchdog.
-import type { Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import {
   buildAddOperation,
   buildRemoveOperation,
@@ -21,8 +21,8 @@ import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
 import { cloneJsonWithChanges } from '../weighted/entries.ts';
 import { hasStableBackend, listBackendsByRole, pairStableAndCanaryBackends } from '../weighted/rules.ts';
 import {
-  buildStickyUnsupportedFinding,
   getStickyRoundSuffix,
+  reportStickyUnsupported,
   type StickyAdapter,
   type StickyRoute,
   type StickyVersion,
@@ -63,7 +63,7 @@ export interface CookieRuleFormat {
    * requires.
    */
   readonly repeatsCookie?: (route: StickyRoute) => boolean;
-  readonly check: (route: StickyRoute, sources: readonly SourceRule[]) => readonly Finding[];
+  readonly check: (route: StickyRoute, sources: readonly SourceRule[], report: ReportFinding) => void;
   /** Returns the field path of the rules that match the sticky session cookie, for display in a plan. */
   readonly formatFieldPath: (route: StickyRoute) => string;
   /** Returns the field path of a rule's backend, for display in a plan. */
@@ -286,10 +286,10 @@ const checkRuleSupportsStickiness = (
   format: CookieRuleFormat,
   route: StickyRoute,
   { rule, fields }: SourceRule,
-): readonly Finding[] => {
-  const rejectRule = (reason: string, advice: string): readonly Finding[] => [
-    buildStickyUnsupportedFinding(route, `${rule.text} ${reason}`, advice),
-  ];
+  report: ReportFinding,
+): void => {
+  const rejectRule = (reason: string, advice: string): void =>
+    reportStickyUnsupported(route, `${rule.text} ${reason}`, advice, report);
   const mentionsHeader = (value: unknown, header: string): boolean =>
     toCanonicalJson(value ?? null)
       .toLowerCase()
@@ -299,26 +299,21 @@ const checkRuleSupportsStickiness = (
   if (
     listBackendsByRole(rule, 'stable').length > 1 ||
     listBackendsByRole(rule, 'foreign').some(({ weight }) => weight > 0)
-  )
-    return rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
-  if (mentionsHeader(fields[format.matches], 'cookie'))
-    return rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
-  if (mentionsHeader(fields, 'set-cookie'))
-    return rejectRule(
-      'already changes the Set-Cookie header',
-      'Set that cookie in the application, or remove `sticky`.',
-    );
-  return [];
+  ) {
+    rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
+  } else if (mentionsHeader(fields[format.matches], 'cookie')) {
+    rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
+  } else if (mentionsHeader(fields, 'set-cookie')) {
+    rejectRule('already changes the Set-Cookie header', 'Set that cookie in the application, or remove `sticky`.');
+  }
 };
 
 export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapter => ({
   kinds: format.kinds,
-  check: (route) => {
+  check: (route, report) => {
     const sources = listUserRulesWithStableBackend(format, route);
-    return [
-      ...format.check(route, sources),
-      ...sources.flatMap((source) => checkRuleSupportsStickiness(format, route, source)),
-    ];
+    format.check(route, sources, report);
+    for (const source of sources) checkRuleSupportsStickiness(format, route, source, report);
   },
   hide: (route) => withoutCookieRules(format, route),
   listPinnedVersions: (route) =>

@@ -1,3 +1,4 @@
+import { reportTo } from '../../../../base/findings/finding.ts';
 import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
 import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
 import {
@@ -111,7 +112,7 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
     check: (cache, target, original) => {
       const findings = [...router.check(withoutCookieRules(cache, target), target, original)];
       for (const route of listStickyRoutes(cache, target)) {
-        if (!isRouteAnnotatedByThisRollout(route, target)) findings.push(...adapter.check(route));
+        if (!isRouteAnnotatedByThisRollout(route, target)) adapter.check(route, reportTo(findings));
       }
       return findings;
     },

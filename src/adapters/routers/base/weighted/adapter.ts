@@ -1,4 +1,4 @@
-import type { Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
 import type { Target } from '../../../../base/model/target.ts';
@@ -130,6 +130,13 @@ export interface SumLimits extends BackendCountLimit {
 /** The constraints that a route kind places on its weights. */
 export type WeightLimits = RelativeLimits | SumLimits;
 
+export type RouteCheck = (
+  route: WeightedRoute,
+  serviceNames: ServiceNames,
+  isRolloutStarted: boolean,
+  report: ReportFinding,
+) => void;
+
 /**
  * Describes how one route kind reads and writes its weights. Its functions are pure. `entries.ts` has implementations
  * for the usual case, a list of backends that each have a `weight`.
@@ -214,7 +221,7 @@ export interface RouteAdapter {
    * Runs the checks that are specific to this route kind, in addition to those for all routes. Called before the first
    * write and again during the rollout.
    */
-  readonly check?: (route: WeightedRoute, serviceNames: ServiceNames, isRolloutStarted: boolean) => readonly Finding[];
+  readonly check?: RouteCheck;
   /**
    * Reads the controller's status for the route. Returns null if the route is accepted or has no status. Returns
    * `reached` with a lower verification level if the status gives less proof than usual that the weight is applied.

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
 import {
   formatObjectRef,
   getApiGroup,
@@ -28,7 +28,7 @@ import {
   type ServiceNames,
   type WeightedRoute,
 } from './adapter.ts';
-import { checkWeightedRoutes } from './check.ts';
+import { checkWeightedRoute } from './check.ts';
 import {
   buildGuardedRoutePatch,
   buildRollbackRoutePatch,
@@ -108,7 +108,7 @@ export interface WeightedRouterDefinition {
    */
   readonly listRelatedReads?: (target: Target) => readonly ReadRef[];
   /** Runs the checks that need more than the route itself, both before the first write and during the rollout. */
-  readonly checkRelated?: (cache: ObjectCache, target: Target) => readonly Finding[];
+  readonly checkRelated?: (cache: ObjectCache, target: Target, report: ReportFinding) => void;
 }
 
 const buildWeightedRouterCapabilities = ({
@@ -243,10 +243,11 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       return doesRouteSendTrafficToStable(adapter, object, service);
     },
     listReads: (target) => [...target.routes, ...(definition.listRelatedReads?.(target) ?? [])],
-    check: (cache, target, original) => [
-      ...checkWeightedRoutes(findAdapter, cache, target, original),
-      ...(definition.checkRelated?.(cache, target) ?? []),
-    ],
+    check: (cache, target, original) =>
+      collectFindings((report) => {
+        for (const ref of target.routes) checkWeightedRoute(ref, findAdapter(ref), cache, target, original, report);
+        definition.checkRelated?.(cache, target, report);
+      }),
     recordOriginal: (cache, target) => {
       // A route that cannot be parsed is saved with an empty list.
       const weightsByRoute: Record<string, Json> = Object.fromEntries(
