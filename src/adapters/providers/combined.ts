@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { type Finding, reportTo } from '../../base/findings/finding.ts';
 import type { BoundQuery, Sample } from '../../base/model/sample.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../base/ports/metrics-provider.ts';
@@ -148,13 +148,20 @@ const checkQueriesAndAssignProviders = async (
     podDiscovery.intervalMs,
     ...acceptedFallbacks.map(([, fallback]) => fallback.intervalMs),
   ]);
+  const findings = [
+    ...podDiscovery.findings,
+    ...(prometheusCheck?.findings ?? []),
+    ...failedQueries.flatMap(({ metric }) => findingsByMissingMetric.get(metric) ?? []),
+  ];
+  const report = reportTo(findings);
+  for (const query of prometheusQueries)
+    report('scrape-fallback', {
+      where: formatMetricFindingLocation(query),
+      message:
+        'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
+    });
   return {
-    findings: [
-      ...podDiscovery.findings,
-      ...(prometheusCheck?.findings ?? []),
-      ...failedQueries.flatMap(({ metric }) => findingsByMissingMetric.get(metric) ?? []),
-      ...prometheusQueries.map(buildFallbackToPrometheusFinding),
-    ],
+    findings,
     notices: [...podDiscovery.notices, ...(prometheusCheck?.notices ?? [])],
     scrapeIntervalMs: findLongestInterval([intervalMs, prometheusCheck?.scrapeIntervalMs ?? null]),
     ...(intervalMs === null ? {} : { counterIntervalMs: intervalMs }),
@@ -223,13 +230,6 @@ const hasErrorForMetric = ({ findings }: ProviderCheckResult, metric: string): b
     ({ severity, where }) =>
       severity === 'error' && (where === formatMetricFindingLocation({ metric }) || where === 'prometheus'),
   );
-
-const buildFallbackToPrometheusFinding = ({ metric }: BoundQuery): Finding =>
-  createFinding('scrape-fallback', {
-    where: formatMetricFindingLocation({ metric }),
-    message:
-      'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
-  });
 
 /**
  * How often Prometheus is polled for counters while pods are also scraped directly. It is the same as when Prometheus

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { collectFindings, type Finding, type ReportFinding } from '../../base/findings/finding.ts';
 import type { Permission } from '../../base/kube/objects/objects.ts';
 import { buildServiceProxyPermission } from '../../base/kube/objects/rbac.ts';
 import type { PrometheusSpec, SourcesSpec } from '../../base/model/providers-spec.ts';
@@ -89,15 +89,14 @@ const buildPodProxyPermission = (): Permission => ({
 export const listMetricsProviderNotices = (
   { scrape, scrapeRouter }: SourcesSpec,
   namespace: string,
-): readonly Finding[] => {
-  const notices: Finding[] = [];
-  if (scrape !== null) notices.push(buildPodsProxyPermissionFinding('scrape', namespace));
-  if (scrapeRouter !== null) notices.push(buildPodsProxyPermissionFinding('scrape-router', scrapeRouter.namespace));
-  return notices;
-};
+): readonly Finding[] =>
+  collectFindings((report) => {
+    if (scrape !== null) reportPodsProxyPermission('scrape', namespace, report);
+    if (scrapeRouter !== null) reportPodsProxyPermission('scrape-router', scrapeRouter.namespace, report);
+  });
 
-const buildPodsProxyPermissionFinding = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
-  createFinding('scrape-proxy-permission', {
+const reportPodsProxyPermission = (where: 'scrape' | 'scrape-router', namespace: string, report: ReportFinding): void =>
+  report('scrape-proxy-permission', {
     where,
     message: `If the runner cannot reach pod IPs, scraping needs the RBAC permission \`get\` on \`pods/proxy\`. It allows any GET on any port of every pod in the namespace ${namespace}. The action requests only the configured port and path.`,
     advice: 'Grant it to a dedicated ServiceAccount, or use a runner that can reach pod IPs.',

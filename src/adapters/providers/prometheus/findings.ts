@@ -1,6 +1,6 @@
-// Builds the findings for a Prometheus query that fails or returns nothing, and diagnoses the likely cause.
+// Reports a Prometheus query that fails or returns nothing, and diagnoses the likely cause.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { Finding, FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { LabelMatcher } from '../../../base/promql/matcher.ts';
 import { compileSelector, type LabelledSeries, type SelectorText } from '../../../base/promql/selectors.ts';
@@ -17,32 +17,26 @@ import type { QueryProblem, RunQuery } from './response.ts';
 export const PREFLIGHT_QUERY_RANGE = '5m';
 
 export interface QueryCheckResult {
-  readonly findings: readonly Finding[];
   readonly notices?: readonly Finding[];
   /** Stable's raw series, from which the scrape interval is estimated. */
   readonly rawSeries: readonly LabelledSeries[];
 }
 
-export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding => {
-  if (code !== 'metrics-unreachable')
-    return createFinding('query-rejected', {
-      where: formatMetricFindingLocation(query),
-      message: `Invalid query: ${message}.`,
-    });
+export const reportQueryError = (query: BoundQuery, problem: QueryProblem, report: ReportFinding): void => {
+  const { code, message, isUnauthorised } = problem;
+  if (code !== 'metrics-unreachable') {
+    report('query-rejected', { where: formatMetricFindingLocation(query), message: `Invalid query: ${message}.` });
+    return;
+  }
   const advice = isUnauthorised
     ? "Set a valid token or tenant in `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`). For basic auth, as on Grafana Cloud, set `username: …` and `password: …` there. For a cloud's managed Prometheus, use `prometheus-login`."
     : null;
-  return createFinding('metrics-provider-unreachable', {
+  report('metrics-provider-unreachable', {
     where: 'prometheus',
     message: `Could not query Prometheus: ${message}.`,
     advice,
   });
 };
-
-export const buildCheckResultForFailedQuery = (query: BoundQuery, problem: QueryProblem): QueryCheckResult => ({
-  findings: [buildQueryErrorFinding(query, problem)],
-  rawSeries: [],
-});
 
 export interface EmptySelectorExplanation {
   readonly text: string;
@@ -51,17 +45,16 @@ export interface EmptySelectorExplanation {
   readonly isLasting?: boolean;
 }
 
-export const buildQueryNoDataFinding = (
+export const aboutMissingData = (
   query: BoundQuery,
   message: string,
   explanations: readonly EmptySelectorExplanation[],
-): Finding =>
-  createFinding('query-no-data', {
-    where: formatMetricFindingLocation(query),
-    message: [message, ...explanations.map(({ text }) => text)].join(' '),
-    advice: [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
-    ...(explanations.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' }),
-  });
+): FindingDetails => ({
+  where: formatMetricFindingLocation(query),
+  message: [message, ...explanations.map(({ text }) => text)].join(' '),
+  advice: [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
+  ...(explanations.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' }),
+});
 
 /**
  * Explains why a selector matches no series (an unknown metric, label or value), and lists the series or values that do

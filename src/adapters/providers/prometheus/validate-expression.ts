@@ -1,9 +1,7 @@
 // Runs the pre-flight checks of a `query` metric, whose PromQL expression must return one value for stable.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
-import type { BoundQuery } from '../../../base/model/sample.ts';
 import { findShortestRange } from '../../../base/promql/ranges.ts';
 import type { CompiledSelector, LabelledSeries, SelectorText } from '../../../base/promql/selectors.ts';
 import {
@@ -28,12 +26,7 @@ import {
 import { formatMetricCodeSpan, formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
 import { suggestQueryAggregation } from '../../../preflight/rules/metrics/several-series.ts';
 import type { QueryCheckResult } from './findings.ts';
-import {
-  buildCheckResultForFailedQuery,
-  buildQueryNoDataFinding,
-  explainEmptySelector,
-  PREFLIGHT_QUERY_RANGE,
-} from './findings.ts';
+import { aboutMissingData, explainEmptySelector, PREFLIGHT_QUERY_RANGE, reportQueryError } from './findings.ts';
 import type { PrometheusQueryResult, RunQuery } from './response.ts';
 import { isEmptyQueryResult, RANGE_VECTOR_MESSAGE } from './response.ts';
 import type { MeasuredQuery } from './sample-expression.ts';
@@ -46,76 +39,109 @@ export const checkExpressionQuery = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
   signal: AbortSignal,
+  report: ReportFinding,
 ): Promise<QueryCheckResult> => {
   const selectors = listQuerySelectors(query.query);
   const [response, ...rawResults] = await Promise.all([
     runQueryWithZeroFill(runQuery, query.query, signal),
     ...selectors.map((selector) => runQuery(buildRangeQuery(selector.text, PREFLIGHT_QUERY_RANGE), null, signal)),
   ]);
-  if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
+  if (!response.ok) {
+    reportQueryError(query, response.problem, report);
+    return { rawSeries: [] };
+  }
   const { type } = response.value;
-  if (type === 'matrix')
-    return buildCheckResultForFailedQuery(query, {
-      code: 'metric-invalid',
-      message: RANGE_VECTOR_MESSAGE,
-      retryAfterMs: null,
-    });
+  if (type === 'matrix') {
+    reportQueryError(query, { code: 'metric-invalid', message: RANGE_VECTOR_MESSAGE, retryAfterMs: null }, report);
+    return { rawSeries: [] };
+  }
   const seriesBySelector = rawResults.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
   const rawSeries = seriesBySelector.flat();
   const series = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
-  if (series.length > 1) return { findings: [buildQueryReturnsSeveralSeriesFinding(query, series)], rawSeries };
+  if (series.length > 1) {
+    reportSeveralSeries(query, series, report);
+    return { rawSeries };
+  }
 
   const value = series[0]?.points[0]?.[1];
   const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(rawResults[index]));
   if (value === undefined) {
-    const finding = await explainMissingQueryValue(runQuery, query, emptySelectors, rawSeries, signal);
-    return { findings: [finding], rawSeries };
+    await explainMissingQueryValue(runQuery, query, emptySelectors, rawSeries, signal, report);
+    return { rawSeries };
   }
 
   const hiddenDiagnosis =
     emptySelectors.length === 0
       ? EMPTY_DIAGNOSIS
       : await checkEmptySelectorsMaskedByQuery(runQuery, query, emptySelectors, signal);
-  const findings: Finding[] = [];
   if (Number.isFinite(value)) {
-    findings.push(...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value));
+    checkStableWithinThreshold(query, value, report);
+    checkMaxIncreaseHasBaseline(query, value, report);
   } else {
-    const scalarFinding = await findScalarWithSeveralSeries(runQuery, query, signal);
-    findings.push(scalarFinding ?? buildQueryNanFinding(query, value));
+    await explainNanValue(runQuery, query, value, signal, report);
   }
   const selectorResults = selectors.map((selector, index) => ({
     selector,
     matchedSeries: seriesBySelector[index] ?? [],
   }));
-  findings.push(...hiddenDiagnosis.findings, ...checkFailureOnlySelectors(query, selectorResults));
+  for (const finding of hiddenDiagnosis.findings) report(finding.rule, finding);
+  checkFailureOnlySelectors(query, selectorResults, report);
 
   const where = formatMetricFindingLocation(query);
   const isAboveMax = value > (query.limits?.max ?? value);
   for (const { selector, matchedSeries } of selectorResults) {
-    findings.push(...checkMatcherExcludesFailures(where, selector.text, matchedSeries));
-    if (isAboveMax) findings.push(...checkMatcherExcludesSuccesses(where, selector.text, matchedSeries));
+    for (const finding of checkMatcherExcludesFailures(where, selector.text, matchedSeries))
+      report(finding.rule, finding);
+    if (isAboveMax)
+      for (const finding of checkMatcherExcludesSuccesses(where, selector.text, matchedSeries))
+        report(finding.rule, finding);
   }
-  return { ...hiddenDiagnosis, findings, rawSeries };
+  return { notices: hiddenDiagnosis.notices, rawSeries };
 };
 
-/** Builds the finding for a PromQL expression that returns no value for stable, naming the most likely cause. */
+/** Reports a PromQL expression that returns no value for stable, naming the most likely cause. */
 const explainMissingQueryValue = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
   emptySelectors: readonly SelectorText[],
   rawSeries: readonly LabelledSeries[],
   signal: AbortSignal,
-): Promise<Finding> => {
+  report: ReportFinding,
+): Promise<void> => {
   const message = 'The query has no data for stable.';
   if (emptySelectors.length > 0) {
     const explanations = await Promise.all(
       emptySelectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
     );
-    return explainMissingSuccessSeries(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal);
+    const details = aboutMissingData(query, message, explanations);
+    report('query-no-data', await explainMissingSuccessSeries(runQuery, query, details, signal));
+    return;
   }
-  const hasTooFewSamples = rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2);
-  if (hasTooFewSamples) return buildTooFewSamplesFinding(query, message);
-  return checkRangeCoversTwoScrapes(query, rawSeries) ?? buildEmptyResultFinding(query, message);
+  const where = formatMetricFindingLocation(query);
+  const interval = estimateScrapeInterval(rawSeries);
+  const range = findShortestRange(query.query);
+  if (rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2)) {
+    // `rate` and similar functions return nothing for a series with only one sample.
+    report('query-too-few-samples', {
+      where,
+      message: `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
+      advice: 'Retry after a few scrape intervals.',
+      passes: 'soon',
+    });
+  } else if (interval !== null && range !== null && range.ms < 2 * interval) {
+    // A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data.
+    report('query-range-too-short', {
+      where,
+      message: `${message} Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
+      advice: 'Use [{{window}}], which covers at least four scrapes.',
+    });
+  } else {
+    report('query-empty-result', {
+      where,
+      message: `${message} Its metrics have series, but the expression filters all of them out.`,
+      advice: 'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
+    });
+  }
 };
 
 /**
@@ -125,16 +151,15 @@ const explainMissingQueryValue = async (
 const explainMissingSuccessSeries = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
-  noDataFinding: Finding,
+  details: FindingDetails,
   signal: AbortSignal,
-): Promise<Finding> => {
-  if ((query.limits?.min ?? 0) <= 0) return noDataFinding;
-  if ((await sampleZeroSuccessRatio(runQuery, { ...query, failsAtZero: true }, null, signal)) === null)
-    return noDataFinding;
+): Promise<FindingDetails> => {
+  if ((query.limits?.min ?? 0) <= 0) return details;
+  if ((await sampleZeroSuccessRatio(runQuery, { ...query, failsAtZero: true }, null, signal)) === null) return details;
   return {
-    ...noDataFinding,
-    message: `${noDataFinding.message} Either stable fails every request, or the selector does not match its successful requests.`,
-    advice: [noDataFinding.advice, 'A version with no successful requests is rolled back.'].filter(Boolean).join(' '),
+    ...details,
+    message: `${details.message} Either stable fails every request, or the selector does not match its successful requests.`,
+    advice: [details.advice, 'A version with no successful requests is rolled back.'].filter(Boolean).join(' '),
     allow: METRIC_ALLOWANCES.failing,
   };
 };
@@ -155,8 +180,8 @@ const runQueryWithZeroFill = async (
   return filledResponse.ok ? filledResponse : response;
 };
 
-const buildQueryReturnsSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
-  createFinding('query-several-series', {
+const reportSeveralSeries = (query: MeasuredQuery, series: readonly LabelledSeries[], report: ReportFinding): void =>
+  report('query-several-series', {
     where: formatMetricFindingLocation(query),
     message: `The query returns ${series.length} series for stable instead of one.`,
     advice: `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
@@ -172,93 +197,63 @@ const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string
  * Reports that stable already violates a query's threshold. This does not reject the release, because the new version
  * may be the fix.
  */
-const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readonly Finding[] => {
+const checkStableWithinThreshold = (query: MeasuredQuery, value: number, report: ReportFinding): void => {
   const { min = null, max = null } = query.limits ?? {};
   const maxViolation = max !== null && value > max ? `above \`max: ${max}\`` : null;
   const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
-  if (violation === null) return [];
-  return [
-    createFinding('query-stable-beyond-threshold', {
-      where: formatMetricFindingLocation(query),
-      message: `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
-      advice: "Check the threshold, and that it uses the query's unit.",
-    }),
-  ];
+  if (violation === null) return;
+  report('query-stable-beyond-threshold', {
+    where: formatMetricFindingLocation(query),
+    message: `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
+    advice: "Check the threshold, and that it uses the query's unit.",
+  });
 };
 
 /**
  * Reports a `max-increase` without `max` if stable's value is 0. A relative increase over 0 cannot be computed, so a
  * failing canary would keep its traffic until `no-data-timeout`.
  */
-const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): readonly Finding[] => {
+const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number, report: ReportFinding): void => {
   const { max = null, maxIncrease = null } = query.limits ?? {};
-  if (value !== 0 || max !== null || maxIncrease === null) return [];
-  return [
-    createFinding('query-stable-zero', {
-      where: formatMetricFindingLocation(query),
-      message:
-        "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
-      advice:
-        'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
-    }),
-  ];
+  if (value !== 0 || max !== null || maxIncrease === null) return;
+  report('query-stable-zero', {
+    where: formatMetricFindingLocation(query),
+    message:
+      "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+    advice:
+      'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
+  });
 };
 
 /**
- * Reports a `scalar()` call whose argument returns several series. Its result is then NaN regardless of traffic:
- * https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar
+ * Reports a value that is not finite. A `scalar()` call whose argument returns several series is NaN regardless of
+ * traffic: https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar
  */
-const findScalarWithSeveralSeries = async (
+const explainNanValue = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
+  value: number,
   signal: AbortSignal,
-): Promise<Finding | null> => {
+  report: ReportFinding,
+): Promise<void> => {
   const responses = await Promise.all(
     listScalarArguments(query.query).map((argument) => runQuery(argument, null, signal)),
   );
   const maxSeriesCount = Math.max(...responses.map((response) => (response.ok ? response.value.series.length : 0)));
-  if (maxSeriesCount < 2) return null;
-  return createFinding('query-several-series', {
+  if (maxSeriesCount < 2) {
+    report('query-nan', {
+      where: formatMetricFindingLocation(query),
+      message: `The query currently returns ${value} for stable, which counts as no data.`,
+      advice: 'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
+    });
+    return;
+  }
+  report('query-several-series', {
     where: formatMetricFindingLocation(query),
     message: `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
     advice: 'Aggregate them first: scalar(sum(…)).',
   });
 };
-
-const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
-  createFinding('query-nan', {
-    where: formatMetricFindingLocation(query),
-    message: `The query currently returns ${value} for stable, which counts as no data.`,
-    advice: 'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
-  });
-
-/** `rate` and similar functions return nothing for a series with only one sample. */
-const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding =>
-  createFinding('query-too-few-samples', {
-    where: formatMetricFindingLocation(query),
-    message: `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
-    advice: 'Retry after a few scrape intervals.',
-    passes: 'soon',
-  });
-
-/** A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data. */
-const checkRangeCoversTwoScrapes = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
-  const interval = estimateScrapeInterval(raw);
-  const range = findShortestRange(query.query);
-  if (interval === null || range === null || range.ms >= 2 * interval) return null;
-  return createFinding('query-range-too-short', {
-    where: formatMetricFindingLocation(query),
-    message: `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
-    advice: 'Use [{{window}}], which covers at least four scrapes.',
-  });
-};
-
-const buildEmptyResultFinding = (query: BoundQuery, message: string): Finding =>
-  createFinding('query-empty-result', {
-    where: formatMetricFindingLocation(query),
-    message: `${message} Its metrics have series, but the expression filters all of them out.`,
-    advice: 'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
-  });
 
 /**
  * These metrics have series only while an alert is active, with the labels of that alert's rule, so an empty selector
@@ -318,7 +313,8 @@ const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
 const checkFailureOnlySelectors = (
   query: MeasuredQuery,
   series: readonly { readonly selector: SelectorText; readonly matchedSeries: readonly LabelledSeries[] }[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const zeroFilledSelectors = zeroFillErrorSeries(query.query)?.selectors ?? [];
   const failureOnlySelectors = series.filter(
     ({ selector, matchedSeries }) =>
@@ -328,13 +324,12 @@ const checkFailureOnlySelectors = (
       tryCompileSelector(selector.text)?.matchers.some(selectsServerErrors) === true &&
       !toleratesEmptySelector(query.query, selector.text, () => true),
   );
-  return failureOnlySelectors.map(({ selector }) =>
-    createFinding('query-failures-only', {
+  for (const { selector } of failureOnlySelectors)
+    report('query-failures-only', {
       where: formatMetricFindingLocation(query),
       message: `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
       advice: 'Default it to zero: `(… or vector(0))`.',
-    }),
-  );
+    });
 };
 
 export const tryCompileSelector = (text: string): CompiledSelector | null => {

@@ -1,7 +1,6 @@
 // Runs the pre-flight checks of a latency histogram.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { LabelledSeries, SelectorText } from '../../../base/promql/selectors.ts';
 import { listQuerySelectors } from '../../../base/promql/selectors.ts';
@@ -9,7 +8,7 @@ import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/me
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import { getRequestCounterSource, getSumCounterSource } from './counter-source.ts';
 import type { EmptySelectorExplanation, QueryCheckResult } from './findings.ts';
-import { buildCheckResultForFailedQuery, buildQueryNoDataFinding, explainEmptySelector } from './findings.ts';
+import { aboutMissingData, explainEmptySelector, reportQueryError } from './findings.ts';
 import type { RunQuery } from './response.ts';
 import { NO_BOUNDS_MESSAGE } from './sample.ts';
 import { parseBucketUpperBound, toHistogramBucketSeries } from './series.ts';
@@ -21,19 +20,24 @@ export const checkLatencyQuery = async (
   runQuery: RunQuery,
   query: LatencyQuery,
   signal: AbortSignal,
+  report: ReportFinding,
 ): Promise<QueryCheckResult> => {
-  if (query.form !== undefined) return checkCountAndSum(runQuery, query, signal);
+  if (query.form !== undefined) return checkCountAndSum(runQuery, query, signal, report);
   const response = await fetchRepresentativeSeries(runQuery, query, getRequestCounterSource(query), null, signal);
-  if (!response.ok) return buildCheckResultForFailedQuery(query, response.problem);
+  if (!response.ok) {
+    reportQueryError(query, response.problem, report);
+    return { rawSeries: [] };
+  }
   const { series } = response.value;
-  if (series.length > 0) return { findings: checkHistogramBounds(query, series), rawSeries: series };
+  if (series.length > 0) {
+    checkHistogramBounds(query, series, report);
+    return { rawSeries: series };
+  }
   const explanations = await Promise.all(
     listQuerySelectors(query.histogram).map((selector) => explainEmptyHistogram(runQuery, query, selector, signal)),
   );
-  return {
-    findings: [buildQueryNoDataFinding(query, '`histogram` has no data for stable.', explanations)],
-    rawSeries: [],
-  };
+  report('query-no-data', aboutMissingData(query, '`histogram` has no data for stable.', explanations));
+  return { rawSeries: [] };
 };
 
 /** Checks that stable has both series from which a mean latency is computed. */
@@ -41,51 +45,48 @@ const checkCountAndSum = async (
   runQuery: RunQuery,
   query: LatencyQuery,
   signal: AbortSignal,
+  report: ReportFinding,
 ): Promise<QueryCheckResult> => {
   const { selector, extract } = getSumCounterSource(query) ?? getRequestCounterSource(query);
   const sums = extract === undefined ? selector : `${extract}(${selector})`;
   const response = await runQuery(`count(${sums}) and count(${query.histogram})`, null, signal);
   // A provider without native histograms rejects `histogram_sum` as an unknown function.
-  if (!response.ok && (extract === undefined || response.problem.code !== 'metric-invalid'))
-    return buildCheckResultForFailedQuery(query, response.problem);
+  if (!response.ok && (extract === undefined || response.problem.code !== 'metric-invalid')) {
+    reportQueryError(query, response.problem, report);
+    return { rawSeries: [] };
+  }
   const hasData = response.ok && response.value.series.length > 0;
+  if (!hasData) report('query-no-data', aboutMissingData(query, `${sums} has no data for stable.`, []));
   // The preset's request counter already shows the scrape interval.
-  return {
-    findings: hasData ? [] : [buildQueryNoDataFinding(query, `${sums} has no data for stable.`, [])],
-    rawSeries: [],
-  };
+  return { rawSeries: [] };
 };
 
-const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[]): readonly Finding[] => {
+const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[], report: ReportFinding): void => {
   if (series.some(({ labels }) => parseBucketUpperBound(labels) === null)) {
-    return [
-      createFinding('histogram-missing-buckets', {
-        where: formatMetricFindingLocation(query),
-        message: `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
-        advice: 'Select `NAME_bucket` series only.',
-      }),
-    ];
+    report('histogram-missing-buckets', {
+      where: formatMetricFindingLocation(query),
+      message: `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
+      advice: 'Select `NAME_bucket` series only.',
+    });
+    return;
   }
   const bounds = listBoundsPerHistogram(query, series);
   if (bounds.some((histogramBounds) => !histogramBounds.has(Number.POSITIVE_INFINITY))) {
-    return [
-      createFinding('histogram-missing-buckets', {
-        where: formatMetricFindingLocation(query),
-        message: 'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
-        advice: 'Check that the selector and relabelling do not drop it.',
-      }),
-    ];
+    report('histogram-missing-buckets', {
+      where: formatMetricFindingLocation(query),
+      message: 'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
+      advice: 'Check that the selector and relabelling do not drop it.',
+    });
+    return;
   }
   const { bound = null } = query;
-  if (bound === null || bounds.every((histogramBounds) => histogramBounds.has(bound))) return [];
+  if (bound === null || bounds.every((histogramBounds) => histogramBounds.has(bound))) return;
   const message = `The histogram has no bucket boundary at ${bound}, so slower requests cannot be counted.`;
-  return [
-    createFinding('histogram-unknown-bound', {
-      where: formatMetricFindingLocation(query),
-      message,
-      advice: suggestNearestBucketBounds(bound, bounds),
-    }),
-  ];
+  report('histogram-unknown-bound', {
+    where: formatMetricFindingLocation(query),
+    message,
+    advice: suggestNearestBucketBounds(bound, bounds),
+  });
 };
 
 /**

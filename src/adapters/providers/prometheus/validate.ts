@@ -1,4 +1,4 @@
-import type { Finding } from '../../../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import { buildRangeQuery, listQuerySelectors } from '../../../base/promql/selectors.ts';
@@ -13,11 +13,11 @@ import { checkThresholdAboveLastBucket } from '../../../preflight/rules/metrics/
 import { fetchRepresentativeSeries } from './aggregation/size.ts';
 import { getCountedSource } from './counter-source.ts';
 import {
-  buildQueryErrorFinding,
-  buildQueryNoDataFinding,
+  aboutMissingData,
   explainEmptySelector,
   PREFLIGHT_QUERY_RANGE,
   type QueryCheckResult,
+  reportQueryError,
 } from './findings.ts';
 import { isEmptyQueryResult, type RunQuery } from './response.ts';
 import { fetchFirstNonEmptyResult } from './sample-expression.ts';
@@ -59,8 +59,10 @@ const checkPrometheusQuery = async (
   runQuery: RunQuery,
   query: BoundQuery,
   signal: AbortSignal,
-): Promise<QueryCheckResult> => {
-  const result = await checkQueryByKind(runQuery, query, signal);
+): Promise<QueryCheckResult & { readonly findings: readonly Finding[] }> => {
+  // Queries are checked concurrently, so each has its own list to keep the findings in order.
+  const findings: Finding[] = [];
+  const result = await checkQueryByKind(runQuery, query, signal, reportTo(findings));
   if (query.kind === 'measured') {
     const fallbackTargets = result.rawSeries.length === 0 ? (query.targets ?? []) : [];
     const targetSeries = await fetchFirstNonEmptyResult(
@@ -69,19 +71,24 @@ const checkPrometheusQuery = async (
       null,
       signal,
     );
-    return { ...result, rawSeries: [...result.rawSeries, ...(targetSeries ?? [])] };
+    return { ...result, findings, rawSeries: [...result.rawSeries, ...(targetSeries ?? [])] };
   }
-  return { ...result, findings: [...result.findings, ...checkRecordedRatesUsedAsCounters(query)] };
+  return { ...result, findings: [...findings, ...checkRecordedRatesUsedAsCounters(query)] };
 };
 
-const checkQueryByKind = (runQuery: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<QueryCheckResult> => {
+const checkQueryByKind = (
+  runQuery: RunQuery,
+  query: BoundQuery,
+  signal: AbortSignal,
+  report: ReportFinding,
+): Promise<QueryCheckResult> => {
   switch (query.kind) {
     case 'counted':
-      return checkRequestsAndFailuresQuery(runQuery, query, signal);
+      return checkRequestsAndFailuresQuery(runQuery, query, signal, report);
     case 'latency':
-      return checkLatencyQuery(runQuery, query, signal);
+      return checkLatencyQuery(runQuery, query, signal, report);
     case 'measured':
-      return checkExpressionQuery(runQuery, query, signal);
+      return checkExpressionQuery(runQuery, query, signal, report);
   }
 };
 
@@ -97,31 +104,31 @@ const checkRequestsAndFailuresQuery = async (
   runQuery: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
+  report: ReportFinding,
 ): Promise<QueryCheckResult> => {
   const [requests, failures] = await Promise.all([
     fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'requests'), null, signal),
     fetchRepresentativeSeries(runQuery, query, getCountedSource(query, 'failures'), null, signal),
   ]);
   if (!requests.ok || !failures.ok) {
-    const failedResponses = [requests, failures].filter((response) => !response.ok);
-    return { findings: failedResponses.map(({ problem }) => buildQueryErrorFinding(query, problem)), rawSeries: [] };
+    for (const response of [requests, failures]) if (!response.ok) reportQueryError(query, response.problem, report);
+    return { rawSeries: [] };
   }
   const rawSeries = requests.value.series;
   if (rawSeries.length > 0) {
     const diagnosis = isEmptyQueryResult(failures)
       ? await checkEmptyFailuresSelector(runQuery, query, signal)
       : EMPTY_DIAGNOSIS;
-    return { ...diagnosis, rawSeries };
+    for (const finding of diagnosis.findings) report(finding.rule, finding);
+    return { notices: diagnosis.notices, rawSeries };
   }
   // A preset only tries a native histogram as its last guess, so there is no typo to explain.
   const selectors = getCountedSource(query, 'requests').extract === undefined ? listQuerySelectors(query.requests) : [];
   const explanations = await Promise.all(
     selectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
   );
-  return {
-    findings: [buildQueryNoDataFinding(query, '`requests` has no data for stable.', explanations)],
-    rawSeries: [],
-  };
+  report('query-no-data', aboutMissingData(query, '`requests` has no data for stable.', explanations));
+  return { rawSeries: [] };
 };
 
 /**

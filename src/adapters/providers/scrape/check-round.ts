@@ -1,7 +1,6 @@
-// Builds the pre-flight findings for pods that cannot be listed or scraped.
+// Reports the pre-flight findings for pods that cannot be listed or scraped.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { ScrapeRound } from './rounds.ts';
 import { MAX_PODS_PER_ROUND } from './rounds.ts';
 
@@ -21,52 +20,56 @@ interface ScrapeSourceInfo {
 }
 
 /** Reports problems with listing or scraping the pods, independent of any query. */
-export const checkPodScrapeResults = (source: ScrapeSourceInfo, round: ScrapeRound): readonly Finding[] => {
-  if (round.kind === 'unlisted') return [buildPodListFailedFinding(source, round)];
-  if (round.podCount === 0) {
-    return [
-      createFinding('scrape-unreachable', {
-        where: source.name,
-        message: round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
-      }),
-    ];
+export const checkPodScrapeResults = (source: ScrapeSourceInfo, round: ScrapeRound, report: ReportFinding): void => {
+  if (round.kind === 'unlisted') {
+    reportPodListFailed(source, round, report);
+  } else if (round.podCount === 0) {
+    report('scrape-unreachable', {
+      where: source.name,
+      message: round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
+    });
+  } else if (round.readings.length === 0) {
+    reportNoPodResponded(source, round, report);
+  } else {
+    checkPodsHaveMetricsEndpoint(source, round, report);
+    checkAllPodsResponded(source, round, report);
+    checkResponsesFitByteBudget(source, round, report);
   }
-  if (round.readings.length === 0) return [buildNoPodRespondedFinding(source, round)];
-  return [
-    ...checkPodsHaveMetricsEndpoint(source, round),
-    ...checkAllPodsResponded(source, round),
-    ...checkResponsesFitByteBudget(source, round),
-  ];
 };
 
-const buildPodListFailedFinding = (
+const reportPodListFailed = (
   source: ScrapeSourceInfo,
   { problem }: ScrapeRound & { readonly kind: 'unlisted' },
-): Finding => {
+  report: ReportFinding,
+): void => {
   const message = `Could not find ${source.podsDescription}: ${problem.message}.`;
   if (problem.kind === 'forbidden' || problem.kind === 'unauthorised') {
     const advice = 'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.';
-    return createFinding('scrape-forbidden', { where: source.name, message, advice });
+    report('scrape-forbidden', { where: source.name, message, advice });
+  } else {
+    report('scrape-unreachable', { where: source.name, message });
   }
-  return createFinding('scrape-unreachable', { where: source.name, message });
 };
 
-const buildNoPodRespondedFinding = (
+const reportNoPodResponded = (
   source: ScrapeSourceInfo,
   { failedPods, postponedCount }: CompletedRound,
-): Finding => {
+  report: ReportFinding,
+): void => {
   const forbiddenPod = failedPods.find(({ problem }) => problem.kind === 'forbidden');
-  if (forbiddenPod !== undefined)
-    return createFinding('scrape-forbidden', {
+  if (forbiddenPod !== undefined) {
+    report('scrape-forbidden', {
       where: source.name,
       message: `Pod ${forbiddenPod.pod} is unreachable at its IP, and the API server denied proxy access: ${forbiddenPod.problem.message}.`,
       advice: 'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
     });
+    return;
+  }
   const message =
     failedPods.length === 0
       ? `${postponedCount} pods have not been scraped yet.`
       : `Got ${describeUnresponsivePods(failedPods)}.`;
-  return createFinding('scrape-unreachable', {
+  report('scrape-unreachable', {
     where: source.name,
     message,
     advice: 'Check the metrics port and path.',
@@ -76,27 +79,27 @@ const buildNoPodRespondedFinding = (
 const checkPodsHaveMetricsEndpoint = (
   source: ScrapeSourceInfo,
   { endpointErrors, podCount }: CompletedRound,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const [firstError] = endpointErrors;
-  if (firstError === undefined) return [];
+  if (firstError === undefined) return;
   const message = `${endpointErrors.length} of ${endpointErrors.length + podCount} pods cannot be scraped. ${firstError}`;
-  return [createFinding('scrape-partial', { where: source.name, message })];
+  report('scrape-partial', { where: source.name, message });
 };
 
 const checkAllPodsResponded = (
   source: ScrapeSourceInfo,
   { failedPods, readings }: CompletedRound,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const [first] = failedPods;
-  if (first === undefined) return [];
+  if (first === undefined) return;
   const message = `${failedPods.length} of ${failedPods.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
-  return [
-    createFinding('scrape-partial', {
-      where: source.name,
-      message,
-      advice: 'Their requests are not included in the analysis.',
-    }),
-  ];
+  report('scrape-partial', {
+    where: source.name,
+    message,
+    advice: 'Their requests are not included in the analysis.',
+  });
 };
 
 /**
@@ -106,16 +109,15 @@ const checkAllPodsResponded = (
 const checkResponsesFitByteBudget = (
   source: ScrapeSourceInfo,
   { readings, podCount }: CompletedRound,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const meanBytes = readings.reduce((total, reading) => total + reading.bytes, 0) / readings.length;
   const podsPerRound = Math.min(podCount, MAX_PODS_PER_ROUND);
-  if (meanBytes * podsPerRound <= source.bytesPerSecond) return [];
+  if (meanBytes * podsPerRound <= source.bytesPerSecond) return;
   const podsWithinBudget = Math.max(1, Math.floor(source.bytesPerSecond / meanBytes));
-  return [
-    createFinding('scrape-large-response', {
-      where: source.name,
-      message: `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${podCount} pods are scraped each second, in rotation.`,
-      advice: 'Use a metrics path with fewer series to scrape faster.',
-    }),
-  ];
+  report('scrape-large-response', {
+    where: source.name,
+    message: `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${podCount} pods are scraped each second, in rotation.`,
+    advice: 'Use a metrics path with fewer series to scrape faster.',
+  });
 };

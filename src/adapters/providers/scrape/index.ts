@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { collectFindings, createFinding, type Finding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import {
   createListRef,
@@ -163,7 +163,9 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
     );
     const distinctRounds = [...new Set(rounds)].filter((round) => round !== null);
     return {
-      podFindings: distinctRounds.flatMap((round) => checkPodScrapeResults(options, round)),
+      podFindings: collectFindings((report) => {
+        for (const round of distinctRounds) checkPodScrapeResults(options, round, report);
+      }),
       metrics: await Promise.all(
         queries.map((query, index) =>
           isCounterQuery(query)

@@ -1,8 +1,6 @@
 // Runs the pre-flight checks of vendor queries against stable's recent data.
 
-import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import { collectFindings, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { getLastCompleteBucketEnd } from '../../../base/model/buckets.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
@@ -40,12 +38,12 @@ export const checkVendorQueries = async (
       results.push(result);
     }
   }
-  const findings = results.flatMap((result) => checkVendorPollResult(options, result, span));
+  const findings = collectFindings((report) => {
+    for (const result of results) checkVendorPollResult(options, result, span, report);
+  });
   const uniqueFindings = new Map(findings.map((finding) => [`${finding.where} ${finding.message}`, finding]));
   return { findings: [...uniqueFindings.values()], scrapeIntervalMs: null, paceMs: spec.bucketMs };
 };
-
-type Warning = readonly [rule: RuleId, message: string, advice: string];
 
 /**
  * If a request count rises in every time bucket, over at least this many buckets, the query probably returns a
@@ -58,93 +56,92 @@ const MIN_RISING_BUCKETS = 10;
  */
 const MIN_BUSY_BUCKET_REQUESTS = 20;
 
-/** Builds the pre-flight findings for one vendor query, from stable's recent data. */
+/** Reports the pre-flight findings for one vendor query, from stable's recent data. */
 const checkVendorPollResult = (
   { vendor, spec }: VendorRequestOptions,
   result: VendorPollResult,
   span: PollTimeRange,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { query, points } = result;
   const where = formatMetricFindingLocation(query);
   if (!points.ok) {
-    const { code, message } = points.problem;
-    const [rule, advice] = selectFindingForQueryError(code, vendor.title);
-    return [
-      createFinding(rule, {
-        where: rule === 'metrics-provider-unreachable' ? 'store' : where,
-        message: `${message}.`,
-        advice,
-        code,
-      }),
-    ];
+    reportQueryError(where, points.problem, vendor.title, report);
+    return;
   }
   const { sample } = convertPollResultToSample(result, EMPTY_TOTALS, spec.bucketMs);
-  if (sample.kind === 'no-data' && sample.why === 'several')
-    return [
-      createFinding('query-several-series', {
-        where,
-        message: 'The query returns several series for stable instead of one.',
-        advice: 'Aggregate them into one series.',
-      }),
-    ];
-  if (sample.kind === 'no-data') {
+  if (sample.kind === 'no-data' && sample.why === 'several') {
+    report('query-several-series', {
+      where,
+      message: 'The query returns several series for stable instead of one.',
+      advice: 'Aggregate them into one series.',
+    });
+  } else if (sample.kind === 'no-data') {
     const time = `the ${formatDuration(span.to - span.from)} ending ${formatDuration(spec.delayMs)} ago`;
     const key = query.kind === 'measured' ? 'query' : 'requests';
-    return [
-      createFinding('query-no-data', {
-        where,
-        message: `${vendor.title} has no \`${key}\` data for stable in ${time}.`,
-        advice: `Check the names in the query, and that stable had traffic in that period${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}.`,
-      }),
-    ];
+    report('query-no-data', {
+      where,
+      message: `${vendor.title} has no \`${key}\` data for stable in ${time}.`,
+      advice: `Check the names in the query, and that stable had traffic in that period${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}.`,
+    });
+  } else if (query.kind !== 'measured') {
+    checkCountsArePlausible(where, points.value, span, spec.bucketMs, report);
   }
-  const warnings = query.kind === 'measured' ? [] : detectImplausibleRequestCounts(points.value, span, spec.bucketMs);
-  return warnings.map(([rule, message, advice]) => createFinding(rule, { where, message, advice }));
 };
 
-const selectFindingForQueryError = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
-  if (code === 'metric-not-found')
-    return [
-      'query-no-data',
-      'Check the metric name. If it only exists after the first failure, filter the request metric by status instead.',
-    ];
-  return code === 'metric-invalid'
-    ? ['query-rejected', `Run the query in ${vendor}, with stable's values in place of the placeholders.`]
-    : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`.'];
+const reportQueryError = (
+  where: string,
+  problem: Pick<Finding, 'code' | 'message'>,
+  vendor: string,
+  report: ReportFinding,
+): void => {
+  const details = { where, message: `${problem.message}.`, code: problem.code };
+  if (problem.code === 'metric-not-found') {
+    const advice =
+      'Check the metric name. If it only exists after the first failure, filter the request metric by status instead.';
+    report('query-no-data', { ...details, advice });
+  } else if (problem.code === 'metric-invalid') {
+    const advice = `Run the query in ${vendor}, with stable's values in place of the placeholders.`;
+    report('query-rejected', { ...details, advice });
+  } else {
+    const advice = 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`.';
+    report('metrics-provider-unreachable', { ...details, where: 'store', advice });
+  }
 };
 
-const detectImplausibleRequestCounts = (
+const checkCountsArePlausible = (
+  where: string,
   { requests, failures }: PointsByRole,
   { from, to }: PollTimeRange,
   bucketMs: Ms,
-): readonly Warning[] => {
+  report: ReportFinding,
+): void => {
   const buckets = [...sumPointsByBucket(requests, bucketMs)].filter(([, sum]) => sum > 0).sort(([a], [b]) => a - b);
   const sums = buckets.map(([, sum]) => sum);
   const lagMs = to - bucketMs - (buckets.at(-1)?.[0] ?? 0);
-  const warnings: Warning[] = [];
   if (!failures.some(({ value }) => value > 0))
-    warnings.push([
-      'counter-no-failures',
-      `\`failures\` matched nothing for stable in ${formatDuration(to - from)}. Either nothing failed, or the query never matches and every release would pass.`,
-      'Run the query in your metrics provider over a period with known failures.',
-    ]);
+    report('counter-no-failures', {
+      where,
+      message: `\`failures\` matched nothing for stable in ${formatDuration(to - from)}. Either nothing failed, or the query never matches and every release would pass.`,
+      advice: 'Run the query in your metrics provider over a period with known failures.',
+    });
   if (sums.length >= MIN_RISING_BUCKETS && sums.every((sum, index) => sum > (sums[index - 1] ?? 0)))
-    warnings.push([
-      'counter-running-total',
-      '`requests` increased in every bucket, like a cumulative counter. The same requests would be counted repeatedly.',
-      'Query the increase per bucket.',
-    ]);
+    report('counter-running-total', {
+      where,
+      message:
+        '`requests` increased in every bucket, like a cumulative counter. The same requests would be counted repeatedly.',
+      advice: 'Query the increase per bucket.',
+    });
   if (2 * sums.filter((sum) => Math.abs(sum - Math.round(sum)) > 0.01).length > sums.length)
-    warnings.push([
-      'counter-fractions',
-      '`requests` returns fractions, like a rate or an average. Canary analysis needs counts.',
-      'Query the number of requests.',
-    ]);
+    report('counter-fractions', {
+      where,
+      message: '`requests` returns fractions, like a rate or an average. Canary analysis needs counts.',
+      advice: 'Query the number of requests.',
+    });
   if (lagMs > 0 && (sums.toSorted((a, b) => a - b)[Math.floor(sums.length / 2)] ?? 0) >= MIN_BUSY_BUCKET_REQUESTS)
-    warnings.push([
-      'metrics-provider-delay',
-      `Stable's latest data lags ${formatDuration(lagMs)} more than \`delay\` allows, so steps will take longer than planned.`,
-      'Increase `delay` in `store-settings` by that amount.',
-    ]);
-  return warnings;
+    report('metrics-provider-delay', {
+      where,
+      message: `Stable's latest data lags ${formatDuration(lagMs)} more than \`delay\` allows, so steps will take longer than planned.`,
+      advice: 'Increase `delay` in `store-settings` by that amount.',
+    });
 };

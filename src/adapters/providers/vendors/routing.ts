@@ -1,4 +1,4 @@
-import { createFinding } from '../../../base/findings/finding.ts';
+import { collectFindings } from '../../../base/findings/finding.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
 import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
@@ -14,13 +14,10 @@ const createMissingInputsProvider = (inputs: string): MetricsProvider => {
     queries.map((query) => toErrorSampleWithoutRetry(query, problem));
   return {
     check: async (queries) => ({
-      findings: queries.map(({ metric }) =>
-        createFinding('metrics-provider-missing', {
-          where: formatMetricFindingLocation({ metric }),
-          message: problem.message,
-          code: problem.code,
-        }),
-      ),
+      findings: collectFindings((report) => {
+        for (const query of queries)
+          report('metrics-provider-missing', { where: formatMetricFindingLocation(query), ...problem });
+      }),
       scrapeIntervalMs: null,
       paceMs: 5_000,
     }),

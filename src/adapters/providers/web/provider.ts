@@ -1,5 +1,4 @@
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
@@ -61,14 +60,14 @@ const createEndpointPoller =
     return Promise.all(queries.map(async (query): Promise<QueryWithResult> => [query, await readQuery(query)]));
   };
 
-const checkCountersNeverDecrease = ([query, result]: QueryWithResult): readonly Finding[] => {
+const checkCountersNeverDecrease = ([query, result]: QueryWithResult, report: ReportFinding): void => {
   const series =
     result.ok && result.value.kind === 'counters' ? [...result.value.requests, ...result.value.failures] : [];
-  if (!series.some(({ points }) => points.some(([, value], index) => value < (points[index - 1]?.[1] ?? 0)))) return [];
+  if (!series.some(({ points }) => points.some(([, value], index) => value < (points[index - 1]?.[1] ?? 0)))) return;
   const advice =
     'Return a cumulative total for all pods of a version. Use `scrape` for per-pod counters, or `query` for a value over a recent window.';
   const message = "The endpoint's counters for stable decreased between two responses.";
-  return [createFinding('counter-decreases', { where: formatMetricFindingLocation(query), message, advice })];
+  report('counter-decreases', { where: formatMetricFindingLocation(query), message, advice });
 };
 
 /** Estimates the delay between a weight change and the first value that can reflect it. */
@@ -101,7 +100,7 @@ const checkWebAndExternalQueries = async (
       finding.code === 'metrics-unreachable' && findings.some(({ message }) => message === finding.message);
     if (!isDuplicate) findings.push(finding);
   }
-  findings.push(...lastResults.flatMap(checkCountersNeverDecrease));
+  for (const result of lastResults) checkCountersNeverDecrease(result, reportTo(findings));
   return {
     findings,
     scrapeIntervalMs: Math.max(WEB_POLL_INTERVAL_MS, ...firstResults.map((entry) => estimateMetricDelay(entry, now))),
