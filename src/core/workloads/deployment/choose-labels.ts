@@ -1,7 +1,6 @@
 // Chooses the labels that separate the canary's pods from stable's, and reports selectors that still overlap.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { LabelSelector, Labels } from '../../../base/kube/objects/selecting.ts';
@@ -123,12 +122,13 @@ const buildSelectorConflictAdvice = ({ services, request }: Discovery, owner: Se
 };
 
 /** Reports that no label change separates the canary's pods from the selector of `owner`. */
-export const buildCanaryLabelsOverlapSelectorFinding = (
+export const reportInseparableLabels = (
   discovery: Discovery,
   stable: Deployment,
   owner: SelectorOwner,
-): Finding =>
-  createFinding('labels-inseparable', {
+  report: ReportFinding,
+): void =>
+  report('labels-inseparable', {
     where: `Deployment ${discovery.request.namespace}/${stable.name}`,
     message: `The canary's pods cannot be labelled in a way that separates them from ${owner.kind} ${owner.name}.`,
     advice: buildSelectorConflictAdvice(discovery, owner),
@@ -140,7 +140,8 @@ export const checkCanarySelectorOverlap = (
   stable: Deployment,
   service: KubeObject | null,
   relabel: Labels,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const selectors = [buildCanaryDeploymentSelector(stable, relabel)];
   const hasCanaryService = service !== null && discovery.request.unit === 'requests';
   if (hasCanaryService)
@@ -150,14 +151,10 @@ export const checkCanarySelectorOverlap = (
     ...deployments.map(({ name, labels }) => ({ description: `Deployment ${name}`, labels })),
     ...pods.map(({ metadata }) => ({ description: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
   ].find(({ labels }) => selectors.some((selector) => matchesLabelSelector(selector, labels)));
-  if (overlap === undefined) return [];
-  const message = `The canary's selector would also match ${overlap.description}, which is not part of the canary.`;
-  const advice = 'Delete it, or change its labels.';
-  return [
-    createFinding('canary-selector-overlap', {
-      where: `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
-      message,
-      advice,
-    }),
-  ];
+  if (overlap === undefined) return;
+  report('canary-selector-overlap', {
+    where: `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
+    message: `The canary's selector would also match ${overlap.description}, which is not part of the canary.`,
+    advice: 'Delete it, or change its labels.',
+  });
 };

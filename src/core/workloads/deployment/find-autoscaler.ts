@@ -1,8 +1,7 @@
 // Finds stable's autoscaler in pre-flight, and decides which of its fields, such as `minReplicas`, the rollout
 // temporarily overrides to keep stable's size.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { buildAnnotationPointer } from '../../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
@@ -27,7 +26,6 @@ export interface AutoscalingPlan extends Pick<Target, 'hpa'> {
   readonly autoscaler: PinnedAutoscaler | null;
   /** The canary's copy of stable's HorizontalPodAutoscaler, if it gets one. */
   readonly companions: readonly CopiedResource[];
-  readonly findings: readonly Finding[];
 }
 
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
@@ -39,7 +37,7 @@ const KEDA_PAUSED_REPLICAS_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 /** The autoscaling/v1 API stores fields of autoscaling/v2 in annotations with this prefix. */
 const HPA_V1_ANNOTATION_PREFIX = 'autoscaling.alpha.kubernetes.io/';
 
-const NO_AUTOSCALING: AutoscalingPlan = { autoscaler: null, companions: [], findings: [] };
+const NO_AUTOSCALING: AutoscalingPlan = { autoscaler: null, companions: [] };
 
 /**
  * The API groups that Deployments have belonged to. The HPA controller finds its target by group and kind, and ignores
@@ -107,33 +105,26 @@ const checkHpaCanHoldStableSize = (
   discovery: Discovery,
   scaler: DiscoveredAutoscaler,
   { minimum, maximum, start }: { readonly minimum: number | null; readonly maximum: number; readonly start: number },
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const where = formatAutoscalerName(discovery, scaler);
   const { name } = scaler.object.metadata;
   const owner = findControllerOwnerRef(scaler.object);
   const clause = `has ${start} pods, and ${where}`;
   const stable = `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
-  const findings: Finding[] = [];
   if (maximum < start) {
     const message = `${stable} ${clause} allows at most ${maximum}, so stable is about to be scaled down.`;
-    findings.push(
-      createFinding('hpa-scaling-down', {
-        where,
-        message,
-        advice: 'Wait for scaling to finish, or raise maxReplicas.',
-      }),
-    );
+    report('hpa-scaling-down', { where, message, advice: 'Wait for scaling to finish, or raise maxReplicas.' });
   }
   if (discovery.request.unit === 'pods' && (minimum ?? 1) > start) {
     const message = `${stable} ${clause} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
-    findings.push(createFinding('hpa-scaling-up', { where, message, advice: 'Wait for scaling to finish.' }));
+    report('hpa-scaling-up', { where, message, advice: 'Wait for scaling to finish.' });
   }
   if (owner !== undefined) {
     const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the minReplicas that the rollout pins.`;
     const advice = "Configure the owner to keep minReplicas at stable's current pod count during the release.";
-    findings.push(createFinding('hpa-owned', { where, message, advice, allow: `HorizontalPodAutoscaler/${name}` }));
+    report('hpa-owned', { where, message, advice, allow: `HorizontalPodAutoscaler/${name}` });
   }
-  return findings;
 };
 
 /** The canary's HPA starts with `minReplicas: 1`. The minimum is raised just before each scale-up of the canary. */
@@ -168,12 +159,14 @@ const planHpaAutoscaling = (
   discovery: Discovery,
   stable: Deployment,
   scaler: DiscoveredAutoscaler,
+  report: ReportFinding,
 ): AutoscalingPlan => {
   const { request } = discovery;
   const { spec } = asBuiltInKind('HorizontalPodAutoscaler', scaler.object);
   const minimum = spec?.minReplicas ?? null;
   const initialReplicas = computeInitialReplicas(stable);
   const maximum = spec?.maxReplicas ?? initialReplicas;
+  checkHpaCanHoldStableSize(discovery, scaler, { minimum, maximum, start: initialReplicas }, report);
   const fields = listHpaReplicaBoundsToOverride({ minimum, maximum }, initialReplicas, request.unit);
   const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
   // The canary gets no autoscaler with `route: replicas`, where its pod count sets its weight, or if the user owns the
@@ -183,7 +176,6 @@ const planHpaAutoscaling = (
     autoscaler: fields.length === 0 ? null : { ref, fields },
     ...(isCopied && fields.length === 0 && { hpa: { ref, minimum } }),
     companions: isCopied ? [buildCanaryHpaCopy(discovery, scaler.object, maximum)] : [],
-    findings: checkHpaCanHoldStableSize(discovery, scaler, { minimum, maximum, start: initialReplicas }),
   };
 };
 
@@ -193,6 +185,7 @@ const planKedaAutoscaling = (
   discovery: Discovery,
   stable: Deployment,
   scaler: DiscoveredAutoscaler,
+  report: ReportFinding,
 ): AutoscalingPlan => {
   const { name, annotations = {} } = scaler.object.metadata;
   const where = formatAutoscalerName(discovery, scaler);
@@ -200,16 +193,8 @@ const planKedaAutoscaling = (
   if (pausedReplicas !== undefined) {
     if (Number(pausedReplicas) === computeInitialReplicas(stable)) return NO_AUTOSCALING;
     const message = `${where} is paused at ${toSanitizedLine(JSON.stringify(pausedReplicas))} pods (${KEDA_PAUSED_REPLICAS_ANNOTATION}), but stable has ${computeInitialReplicas(stable)}. KEDA is about to scale it.`;
-    return {
-      ...NO_AUTOSCALING,
-      findings: [
-        createFinding('keda-paused-replicas', {
-          where,
-          message,
-          advice: 'Wait for scaling to finish, or remove the annotation.',
-        }),
-      ],
-    };
+    report('keda-paused-replicas', { where, message, advice: 'Wait for scaling to finish, or remove the annotation.' });
+    return NO_AUTOSCALING;
   }
   if (isAnnotationTrue(annotations[KEDA_PAUSED_ANNOTATION])) return NO_AUTOSCALING;
   const path = buildAnnotationPointer(KEDA_PAUSED_ANNOTATION);
@@ -226,59 +211,47 @@ const planKedaAutoscaling = (
 const checkCanaryAutoscalerConflicts = (
   discovery: Discovery,
   companions: readonly CopiedResource[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { namespace } = discovery.request;
   const foreignScalers = listDeploymentAutoscalers(discovery, discovery.canaryDeployment).filter(
     ({ object }) => !isCreatedByThisRollout(object, discovery.request),
   );
-  const nameConflicts = discovery.autoscalers.filter(
-    (hpa) =>
-      companions.some(({ ref }) => ref.name === hpa.metadata.name) &&
-      !isCreatedByThisRollout(hpa, discovery.request) &&
-      !foreignScalers.some(({ object }) => object === hpa),
-  );
-  return [
-    ...foreignScalers.map((scaler) =>
-      createFinding('autoscaler-on-canary', {
-        where: formatAutoscalerName(discovery, scaler),
-        message: `${formatAutoscalerName(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`,
-        advice: 'Delete it for the duration of the release.',
-      }),
-    ),
-    ...nameConflicts.map(({ metadata: { name } }) =>
-      createFinding('canary-name-taken', {
-        where: `HorizontalPodAutoscaler ${namespace}/${name}`,
-        message: `HorizontalPodAutoscaler ${namespace}/${name} already exists and was not created by this action, but the canary's autoscaler needs that name.`,
-        advice: `Rename it, or delete it with \`kubectl -n ${namespace} delete hpa ${name}\` if it is unused.`,
-      }),
-    ),
-  ];
+  for (const scaler of foreignScalers) {
+    const where = formatAutoscalerName(discovery, scaler);
+    const message = `${where} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`;
+    report('autoscaler-on-canary', { where, message, advice: 'Delete it for the duration of the release.' });
+  }
+  for (const hpa of discovery.autoscalers) {
+    const { name } = hpa.metadata;
+    if (!companions.some(({ ref }) => ref.name === name)) continue;
+    if (isCreatedByThisRollout(hpa, discovery.request) || foreignScalers.some(({ object }) => object === hpa)) continue;
+    const where = `HorizontalPodAutoscaler ${namespace}/${name}`;
+    const message = `${where} already exists and was not created by this action, but the canary's autoscaler needs that name.`;
+    const advice = `Rename it, or delete it with \`kubectl -n ${namespace} delete hpa ${name}\` if it is unused.`;
+    report('canary-name-taken', { where, message, advice });
+  }
 };
 
 /**
  * Finds stable's autoscaler, and decides which of its fields to override so that stable does not shrink during the
  * rollout. Reports every reason why that is not possible.
  */
-export const planStableAutoscaling = (discovery: Discovery, stable: Deployment): AutoscalingPlan => {
+export const planStableAutoscaling = (
+  discovery: Discovery,
+  stable: Deployment,
+  report: ReportFinding,
+): AutoscalingPlan => {
   const scalers = listDeploymentAutoscalers(discovery, stable.name);
-  const [firstScaler] = scalers;
-  if (firstScaler === undefined) return { ...NO_AUTOSCALING, findings: checkCanaryAutoscalerConflicts(discovery, []) };
   if (scalers.length > 1) {
     const names = scalers.map((scaler) => formatAutoscalerName(discovery, scaler)).sort();
     const message = `Several autoscalers target Deployment ${discovery.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller supports only one, so the rollout cannot pin stable's size.`;
-    return {
-      ...NO_AUTOSCALING,
-      findings: [
-        createFinding('autoscaler-multiple', { where: names[0] ?? '', message, advice: 'Keep only one of them.' }),
-      ],
-    };
+    report('autoscaler-multiple', { where: names[0] ?? '', message, advice: 'Keep only one of them.' });
+    return NO_AUTOSCALING;
   }
-  const scaling =
-    firstScaler.kind === 'ScaledObject'
-      ? planKedaAutoscaling(discovery, stable, firstScaler)
-      : planHpaAutoscaling(discovery, stable, firstScaler);
-  return {
-    ...scaling,
-    findings: [...scaling.findings, ...checkCanaryAutoscalerConflicts(discovery, scaling.companions)],
-  };
+  const [scaler] = scalers;
+  const planAutoscaling = scaler?.kind === 'ScaledObject' ? planKedaAutoscaling : planHpaAutoscaling;
+  const scaling = scaler === undefined ? NO_AUTOSCALING : planAutoscaling(discovery, stable, scaler, report);
+  checkCanaryAutoscalerConflicts(discovery, scaling.companions, report);
+  return scaling;
 };

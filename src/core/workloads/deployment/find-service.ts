@@ -1,6 +1,6 @@
 // Finds stable's Service, or explains why none fits.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
@@ -9,17 +9,6 @@ import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Discovery, isCreatedByThisRollout, readNamespaceObjectsFromCache } from './read/discovery.ts';
 import { getServiceSelector, serviceSelectsLabels } from './read/selectors.ts';
 import { type Deployment, toSanitizedLine } from './read/shape.ts';
-
-export interface ServiceChoice {
-  /** Stable's Service. Null if no Service is needed, or if none was found, which a finding then reports. */
-  readonly service: KubeObject | null;
-  readonly findings: readonly Finding[];
-}
-
-const buildServiceLookupFailure = (...args: Parameters<typeof createFinding>): ServiceChoice => ({
-  service: null,
-  findings: [createFinding(...args)],
-});
 
 const formatServiceNames = (services: readonly KubeObject[]): string =>
   services
@@ -76,15 +65,17 @@ const findServiceByName = (
   stable: Deployment,
   name: string,
   matchingServices: readonly KubeObject[],
-): ServiceChoice => {
+  report: ReportFinding,
+): KubeObject | null => {
   const where = `Service ${discovery.request.namespace}/${name}`;
   const service = discovery.services.find(({ metadata }) => metadata.name === name);
   if (service === undefined) {
     const serviceNames = discovery.services.map(({ metadata }) => metadata.name);
     const advice = formatNameSuggestion(name, serviceNames, 'The namespace', 'The namespace has no Service.');
-    return buildServiceLookupFailure('service-missing', { where, message: `${where} does not exist.`, advice });
+    report('service-missing', { where, message: `${where} does not exist.`, advice });
+    return null;
   }
-  if (serviceSelectsLabels(service, stable.labels)) return { service, findings: [] };
+  if (serviceSelectsLabels(service, stable.labels)) return service;
   const missingLabels = listMissingSelectorLabels(service, stable);
   const noMatchAdvice =
     missingLabels.length === 0
@@ -98,7 +89,8 @@ const findServiceByName = (
     getServiceSelector(service) === null
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
       : `${where} does not select the pods of Deployment ${stable.name}.`;
-  return buildServiceLookupFailure('service-selector-mismatch', { where, message, advice });
+  report('service-selector-mismatch', { where, message, advice });
+  return null;
 };
 
 const listServicesSelectingStable = (discovery: Discovery, stable: Deployment): readonly KubeObject[] =>
@@ -168,53 +160,53 @@ const describeServicesWithoutPods = (discovery: Discovery, stable: Deployment): 
  * Reports a Service that has the Deployment's name but selects no pods, which suggests a broken selector. Without this
  * check, the Deployment would be treated as a queue worker that needs no Service.
  */
-const checkSameNameServiceHasPods = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
+const checkSameNameServiceHasPods = (discovery: Discovery, stable: Deployment, report: ReportFinding): void => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
-  if (service === undefined || listMissingSelectorLabels(service, stable).length === 0) return [];
-  if (serviceSelectsAnyPods(discovery, service)) return [];
+  if (service === undefined || listMissingSelectorLabels(service, stable).length === 0) return;
+  if (serviceSelectsAnyPods(discovery, service)) return;
   const where = `Service ${discovery.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
-  return [
-    createFinding('service-selects-no-pods', {
-      where,
-      message,
-      advice: describeSameNameServiceSelectorMismatch(discovery, stable),
-    }),
-  ];
+  const advice = describeSameNameServiceSelectorMismatch(discovery, stable);
+  report('service-selects-no-pods', { where, message, advice });
 };
 
 const findServiceByPodLabels = (
   discovery: Discovery,
   stable: Deployment,
   matchingServices: readonly KubeObject[],
-): ServiceChoice => {
+  report: ReportFinding,
+): KubeObject | null => {
   const where = `Deployment ${discovery.request.namespace}/${stable.name}`;
   const [firstCandidate, ...others] = narrowDownStableServiceCandidates(discovery, stable, matchingServices);
-  if (firstCandidate !== undefined && others.length === 0) return { service: firstCandidate, findings: [] };
+  if (firstCandidate !== undefined && others.length === 0) return firstCandidate;
   if (firstCandidate !== undefined) {
     const message = `${matchingServices.length} Services select the pods of ${where}: ${formatServiceNames(matchingServices)}.`;
     const replicasHint =
       discovery.request.unit === 'pods' ? '' : ' Without a route, set `route: replicas` to split by pod count.';
-    return buildServiceLookupFailure('service-ambiguous', {
-      where,
-      message,
-      advice: `Set \`service\` to the Service that the route points to.${replicasHint}`,
-    });
+    const advice = `Set \`service\` to the Service that the route points to.${replicasHint}`;
+    report('service-ambiguous', { where, message, advice });
+  } else if (discovery.request.unit === 'pods') {
+    checkSameNameServiceHasPods(discovery, stable, report);
+  } else {
+    const message = `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`;
+    const advice = describeNearlyMatchingService(discovery, stable) ?? describeServicesWithoutPods(discovery, stable);
+    report('service-none-found', { where, message, advice });
   }
-  if (discovery.request.unit === 'pods')
-    return { service: null, findings: checkSameNameServiceHasPods(discovery, stable) };
-  return buildServiceLookupFailure('service-none-found', {
-    where,
-    message: `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`,
-    advice: describeNearlyMatchingService(discovery, stable) ?? describeServicesWithoutPods(discovery, stable),
-  });
+  return null;
 };
 
-/** Finds the Service that sends traffic to stable, by name if `service` is set, and otherwise by its selector. */
-export const findStableService = (discovery: Discovery, stable: Deployment): ServiceChoice => {
+/**
+ * Finds the Service that sends traffic to stable, by name if `service` is set, and otherwise by its selector. Returns
+ * null if no Service is needed, or after reporting that none was found.
+ */
+export const findStableService = (
+  discovery: Discovery,
+  stable: Deployment,
+  report: ReportFinding,
+): KubeObject | null => {
   const matchingServices = listServicesSelectingStable(discovery, stable);
   const { service: name } = discovery.request;
   return name === null
-    ? findServiceByPodLabels(discovery, stable, matchingServices)
-    : findServiceByName(discovery, stable, name, matchingServices);
+    ? findServiceByPodLabels(discovery, stable, matchingServices, report)
+    : findServiceByName(discovery, stable, name, matchingServices, report);
 };

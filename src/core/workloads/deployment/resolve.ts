@@ -1,6 +1,6 @@
 // Determines the Deployment, Services, labels and autoscaler that a rollout acts on, from its inputs and the objects in
 // the namespace.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { collectFindings, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
@@ -10,10 +10,10 @@ import type { UnroutedTarget } from '../../../base/model/target.ts';
 import type { Workload, WorkloadRequest } from '../../../base/ports/workload.ts';
 import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';
 import {
-  buildCanaryLabelsOverlapSelectorFinding,
   buildSelectorFieldForBothVersions,
   checkCanarySelectorOverlap,
   chooseCanaryLabelChanges,
+  reportInseparableLabels,
 } from './choose-labels.ts';
 import { planStableAutoscaling } from './find-autoscaler.ts';
 import { findStableService } from './find-service.ts';
@@ -26,7 +26,7 @@ import { type Deployment, isDeploymentRolledOut } from './read/shape.ts';
 import { arePodTemplatesEqual } from './read/template.ts';
 import { checkSharedServiceAndFindIstioSubsets } from './shared-service.ts';
 import { buildDeploymentMissingFinding, checkStableHealth, checkStableOwnership } from './validate-stable.ts';
-import { assignImagesToContainers } from './version/images.ts';
+import { tryAssignImages } from './version/images.ts';
 import { resolveManifestTemplate } from './version/manifest.ts';
 import { checkRemovedPortsAndFields } from './version/removed-fields.ts';
 import { checkDistinguishingLabelsUnchanged, resolveReleasedVersion } from './version/version.ts';
@@ -50,99 +50,86 @@ const makeHpaFindingsUnwaivable = (
   return doesHpaCountCanaryPods ? scalingFindings.map(({ allow: _allow, ...rest }) => rest) : scalingFindings;
 };
 
-type ResolveResult = ReturnType<Workload['resolve']>;
-
 /** A Deployment that already has the canary's name is often the user's own long-lived canary. */
 const USE_AS_CANARY_ADVICE = ' To use it as the canary, set `canary-deployment`.';
 
-const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeObject): Finding => {
+const reportNameTaken = (discovery: Discovery, kind: string, object: KubeObject, report: ReportFinding): void => {
   const { namespace } = discovery.request;
   const where = `${kind} ${namespace}/${object.metadata.name}`;
   const deleteCommand = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
+  const isCreatedByAction = object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
-    return createFinding('canary-name-terminating', {
-      where,
-      message,
-      advice: 'Re-run the job once it is deleted.',
-      passes: 'perhaps',
-    });
-  }
-  const isCreatedByAction = object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
-  if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
+    const advice = 'Re-run the job once it is deleted.';
+    report('canary-name-terminating', { where, message, advice, passes: 'perhaps' });
+  } else if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
     // The existing copy of a policy may belong to another rollout that is still running, because one policy can cover
     // the pods of several Deployments. The advice is therefore to wait before deleting it.
     const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${deleteCommand}\`.`;
     const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
-    return createFinding('canary-leftover', { where, message, advice });
-  }
-  if (isCreatedByAction) {
+    report('canary-leftover', { where, message, advice });
+  } else if (isCreatedByAction) {
     const message = `${where} is left over from another rollout.`;
-    return createFinding('canary-leftover', { where, message, advice: `Delete it with \`${deleteCommand}\`.` });
+    report('canary-leftover', { where, message, advice: `Delete it with \`${deleteCommand}\`.` });
+  } else {
+    const message = `${where} already exists and was not created by this action, but the canary needs that name.`;
+    const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.${kind === 'Deployment' ? USE_AS_CANARY_ADVICE : ''}`;
+    report('canary-name-taken', { where, message, advice });
   }
-  const message = `${where} already exists and was not created by this action, but the canary needs that name.`;
-  const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.${kind === 'Deployment' ? USE_AS_CANARY_ADVICE : ''}`;
-  return createFinding('canary-name-taken', { where, message, advice });
 };
 
-const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {
+const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string | null, report: ReportFinding): void => {
   const isForeign = (object: KubeObject): boolean => !isCreatedByThisRollout(object, discovery.request);
-  return [
-    ...discovery.deployments
-      .filter(({ name, object }) => name === discovery.canaryDeployment && isForeign(object))
-      .filter(({ name }) => name !== discovery.request.canaryDeployment)
-      .map(({ object }) => buildNameTakenFinding(discovery, 'Deployment', object)),
-    ...discovery.services
-      .filter((service) => service.metadata.name === canaryService && isForeign(service))
-      .map((service) => buildNameTakenFinding(discovery, 'Service', service)),
-  ];
+  for (const { name, object } of discovery.deployments) {
+    if (name === discovery.canaryDeployment && name !== discovery.request.canaryDeployment && isForeign(object))
+      reportNameTaken(discovery, 'Deployment', object, report);
+  }
+  for (const service of discovery.services) {
+    if (service.metadata.name === canaryService && isForeign(service))
+      reportNameTaken(discovery, 'Service', service, report);
+  }
 };
 
 /**
  * Determines the objects that the rollout acts on, and reports every reason not to start. The result has a `target`
  * whenever possible, even with errors, because later pre-flight checks need it.
  */
-export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
+export const resolveDeploymentTarget: Workload['resolve'] = (cache, request) => {
   const discovery = readNamespaceObjectsFromCache(cache, request);
   const { stable } = discovery;
   if (stable === null) return { target: null, findings: [buildDeploymentMissingFinding(cache, discovery)] };
 
-  const { version, findings: versionFindings } = resolveReleasedVersion(discovery, stable);
+  const findings: Finding[] = [];
+  const report = reportTo(findings);
+  const version = resolveReleasedVersion(discovery, stable, report);
   const releasedStable = version?.releasedStable ?? stable;
-  const { service, findings: serviceFindings } = findStableService(discovery, stable);
-  const { findings: sharingFindings, ...subsetFields } = checkSharedServiceAndFindIstioSubsets(
-    cache,
-    discovery,
-    stable,
-    service,
-  );
-  const adoption = adoptExistingCanaryDeployment(discovery, stable, version, service);
-  const adopted = adoption?.adopted ?? null;
+  const service = findStableService(discovery, stable, report);
+  const subsets =
+    service === null ? null : checkSharedServiceAndFindIstioSubsets(cache, discovery, stable, service, report);
+  checkRemovedPortsAndFields(discovery, stable, releasedStable, service, report);
+  const adopted = adoptExistingCanaryDeployment(discovery, stable, version, service, report);
   const defaultCanaryService =
     service === null || request.unit === 'pods' ? null : buildCanaryServiceName(service.metadata.name);
   const canaryService = adopted === null ? defaultCanaryService : adopted.canaryService;
-  const scaling = planStableAutoscaling(discovery, stable);
-  const labelResult = adoption === null ? chooseCanaryLabelChanges(discovery, releasedStable, service) : null;
+  checkCanaryNamesAvailable(discovery, canaryService, report);
+  const labelResult =
+    request.canaryDeployment === null ? chooseCanaryLabelChanges(discovery, releasedStable, service) : null;
   const relabel = adopted?.relabel ?? (labelResult?.kind === 'found' ? labelResult.relabel : null);
 
-  const findings = [
-    ...checkStableHealth(discovery, stable),
-    ...checkStableOwnership(discovery, stable),
-    ...makeHpaFindingsUnwaivable(discovery, stable, relabel, scaling.findings),
-    ...versionFindings,
-    ...serviceFindings,
-    ...sharingFindings,
-    ...checkRemovedPortsAndFields(discovery, stable, releasedStable, service),
-    ...(adoption?.findings ?? []),
-    ...checkCanaryNamesAvailable(discovery, canaryService),
-  ];
+  // The findings about stable and its autoscaler are shown first.
+  const stableFindings = collectFindings((report) => {
+    checkStableHealth(discovery, stable, report);
+    checkStableOwnership(discovery, stable, report);
+  });
+  const scalingFindings: Finding[] = [];
+  const scaling = planStableAutoscaling(discovery, stable, reportTo(scalingFindings));
+  findings.unshift(...stableFindings, ...makeHpaFindingsUnwaivable(discovery, stable, relabel, scalingFindings));
+
   if (labelResult?.kind === 'impossible') {
-    findings.push(buildCanaryLabelsOverlapSelectorFinding(discovery, stable, labelResult.owner));
+    reportInseparableLabels(discovery, stable, labelResult.owner, report);
   } else if (labelResult?.kind === 'found') {
-    findings.push(
-      ...checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel),
-      ...checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.relabel),
-    );
+    checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel, report);
+    checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.relabel, report);
   }
   if (relabel === null || version === null) return { target: null, findings };
 
@@ -158,7 +145,7 @@ export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadReq
     canaryDeployment: discovery.canaryDeployment,
     service: service?.metadata.name ?? null,
     canaryService,
-    ...subsetFields,
+    ...(subsets === null ? {} : { subsets }),
     relabel,
     ...(adopted === null ? buildSelectorFieldForBothVersions(releasedStable, relabel) : {}),
     images: version.images,
@@ -174,13 +161,12 @@ export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadReq
 
   const canary =
     adopted === null ? null : (discovery.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
-  const copies = buildCanaryPolicyCopies({ cache, request, target, stable, canary, service });
-  findings.push(...copies.findings);
-  for (const object of findCopyNameConflicts({ cache, request }, copies.companions)) {
-    findings.push(buildNameTakenFinding(discovery, object.kind, object));
+  const copies = buildCanaryPolicyCopies({ cache, request, target, stable, canary, service }, report);
+  for (const object of findCopyNameConflicts({ cache, request }, copies)) {
+    reportNameTaken(discovery, object.kind, object, report);
   }
-  if (previewIdentity !== null) findings.push(...checkPreviewPodConflicts(discovery, releasedStable, previewIdentity));
-  return { target: { ...target, companions: [...target.companions, ...copies.companions] }, findings };
+  if (previewIdentity !== null) checkPreviewPodConflicts(discovery, releasedStable, previewIdentity, report);
+  return { target: { ...target, companions: [...target.companions, ...copies] }, findings };
 };
 
 /**
@@ -198,6 +184,6 @@ export const hasStableRequestedVersion = (cache: ObjectCache, request: WorkloadR
   if (stable === null || request.version.kind === 'previous') return false;
   if (request.version.kind === 'manifest')
     return arePodTemplatesEqual(stable.template, resolveManifestTemplate(request.version));
-  const { images, findings } = assignImagesToContainers(stable, request.version.images);
-  return findings.length === 0 && images.length > 0 && containersRunImages(stable.containers, images);
+  const images = tryAssignImages(stable, request.version.images);
+  return images !== null && containersRunImages(stable.containers, images);
 };

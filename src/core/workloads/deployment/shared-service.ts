@@ -1,7 +1,6 @@
 // Detects other workloads behind stable's Service, and decides whether Istio subsets keep them apart.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
@@ -84,71 +83,51 @@ const findOtherWorkloadsBehindService = (
   return { others, strays };
 };
 
-/**
- * Reports a Service that also selects other workloads' pods. Its traffic does not all go to stable, so neither a canary
- * weight nor a comparison with stable would be meaningful.
- */
-const checkServiceNotShared = (discovery: Discovery, stable: Deployment, service: KubeObject): readonly Finding[] => {
-  const { others, strays } = findOtherWorkloadsBehindService(discovery, stable, service);
-  const workloadNames = [
-    ...others.map(({ name }) => `Deployment ${name}`),
-    ...strays.slice(0, 3).map((pod) => `pod ${pod.metadata.name}`),
-  ];
-  if (workloadNames.length === 0) return [];
-  const where = `Service ${discovery.request.namespace}/${service.metadata.name}`;
-  const message = `${where} selects the pods of Deployment ${stable.name} and also those of ${workloadNames.join(', ')}, so not all of its traffic goes to stable.`;
-  const advice =
-    others.length === 0 && strays.every(isJobPod)
-      ? JOB_PODS_ADVICE
-      : buildSharedServiceAdvice(discovery, stable, others);
-  return [createFinding('service-shared', { where, message, advice })];
-};
-
-export interface SharedServiceResult {
-  /**
-   * The Istio subsets that separate stable's pods from the other pods behind its Service. Unset if the Service selects
-   * only stable's pods, or if a finding rejects the shared Service.
-   */
-  readonly subsets?: ServiceSubsets;
-  readonly findings: readonly Finding[];
-}
-
 const METRICS_BY_PODS_ADVICE =
   'Select metrics by `{{pods}}` or `{{deployment}}`. With `{{service}}`, the other pods would count as stable.';
 
 /**
- * Replaces the advice in the finding about a Service that also selects other workloads' pods, if Istio subsets already
- * separate those pods from stable's. The new advice is to route by subset. The default advice assumes that those pods
- * are workers or idle.
+ * The advice for a Service that also selects other workloads' pods, if Istio subsets already separate those pods from
+ * stable's. The default advice assumes that those pods are workers or idle.
  */
-const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: ServiceSubsets): Finding => {
-  if (request.unit === 'pods') return refusal;
-  const advice = `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`;
-  return { ...refusal, advice };
-};
+const buildSubsetRoutingAdvice = ({ own }: ServiceSubsets): string =>
+  `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`;
 
 /**
- * A Service that also selects other workloads' pods is supported only if the router uses subsets, and one subset
- * contains only stable's pods.
+ * Reports a Service that also selects other workloads' pods. Its traffic does not all go to stable, so neither a canary
+ * weight nor a comparison with stable would be meaningful.
+ *
+ * Such a Service is supported only if the router uses subsets, and one subset contains only stable's pods. Returns the
+ * Istio subsets in that case, and otherwise null.
  */
 export const checkSharedServiceAndFindIstioSubsets = (
   cache: ObjectCache,
   discovery: Discovery,
   stable: Deployment,
-  service: KubeObject | null,
-): SharedServiceResult => {
-  if (service === null) return { findings: [] };
-  const refusals = checkServiceNotShared(discovery, stable, service);
-  const { bySubsets, canaryDeployment, namespace } = discovery.request;
-  const canUseSubsets = refusals.length > 0 && canaryDeployment === null;
-  const subsets = canUseSubsets ? classifyIstioSubsets(cache, discovery, stable, service) : null;
-  if (subsets === null) return { findings: refusals };
-  if (bySubsets !== true)
-    return { findings: refusals.map((refusal) => withSubsetRoutingAdvice(refusal, discovery, subsets)) };
+  service: KubeObject,
+  report: ReportFinding,
+): ServiceSubsets | null => {
+  const { others, strays } = findOtherWorkloadsBehindService(discovery, stable, service);
+  const workloadNames = [
+    ...others.map(({ name }) => `Deployment ${name}`),
+    ...strays.slice(0, 3).map((pod) => `pod ${pod.metadata.name}`),
+  ];
+  if (workloadNames.length === 0) return null;
+  const { bySubsets, canaryDeployment, metricsByService, namespace, unit } = discovery.request;
   const where = `Service ${namespace}/${service.metadata.name}`;
-  const message = `${where} also selects other workloads' pods. Only traffic to subset ${toSanitizedLine(subsets.own.join(', '))} is split.`;
-  const advice = discovery.request.metricsByService === true ? METRICS_BY_PODS_ADVICE : null;
-  return { subsets, findings: [createFinding('service-split-by-subset', { where, message, advice })] };
+  const subsets = canaryDeployment === null ? classifyIstioSubsets(cache, discovery, stable, service) : null;
+  if (subsets !== null && bySubsets === true) {
+    const message = `${where} also selects other workloads' pods. Only traffic to subset ${toSanitizedLine(subsets.own.join(', '))} is split.`;
+    const advice = metricsByService === true ? METRICS_BY_PODS_ADVICE : null;
+    report('service-split-by-subset', { where, message, advice });
+    return subsets;
+  }
+  const message = `${where} selects the pods of Deployment ${stable.name} and also those of ${workloadNames.join(', ')}, so not all of its traffic goes to stable.`;
+  let advice = buildSharedServiceAdvice(discovery, stable, others);
+  if (subsets !== null && unit !== 'pods') advice = buildSubsetRoutingAdvice(subsets);
+  else if (others.length === 0 && strays.every(isJobPod)) advice = JOB_PODS_ADVICE;
+  report('service-shared', { where, message, advice });
+  return null;
 };
 
 /**

@@ -1,7 +1,6 @@
 // Reports a stable Deployment that is missing, unhealthy or owned by a controller.
 
-import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import {
   createObjectRef,
@@ -22,9 +21,7 @@ import { type Discovery, listDeploymentPods } from './read/discovery.ts';
 import { arePodsOnlyStarting, describeWorstPodProblem } from './read/pod-problem.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from './read/selectors.ts';
 import { type Deployment, isDeploymentRolledOut, toSanitizedLine } from './read/shape.ts';
-import { assignImagesToContainers } from './version/images.ts';
-
-type HealthProblem = readonly [rule: RuleId, message: string, advice: string];
+import { tryAssignImages } from './version/images.ts';
 
 /**
  * Builds a `kubectl set image` command that deploys without a canary, to suggest when stable is unhealthy or has no
@@ -32,8 +29,8 @@ type HealthProblem = readonly [rule: RuleId, message: string, advice: string];
  */
 const buildKubectlSetImageCommand = ({ request }: Discovery, stable: Deployment): string | null => {
   if (request.version.kind !== 'images') return null;
-  const { images, findings } = assignImagesToContainers(stable, request.version.images);
-  if (findings.length > 0 || images.length === 0) return null;
+  const images = tryAssignImages(stable, request.version.images);
+  if (images === null) return null;
   const assignments = images.map(({ container, image }) => `${container}=${image}`).join(' ');
   return `\`kubectl -n ${request.namespace} set image deployment/${stable.name} ${assignments}\``;
 };
@@ -113,29 +110,6 @@ const buildUnhealthyStableAdvice = (discovery: Discovery): string => {
   return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';
 };
 
-const findStableHealthProblem = (discovery: Discovery, stable: Deployment): HealthProblem | null => {
-  const { status, replicas } = stable;
-  if (stable.object.metadata.deletionTimestamp !== undefined)
-    return ['stable-terminating', 'is being deleted', 'Recreate it first.'];
-  if (stable.paused)
-    return ['stable-paused', 'is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
-  if (replicas === 0) return ['stable-zero-replicas', 'has 0 replicas', buildZeroReplicasAdvice(discovery, stable)];
-  if (isDeploymentRolledOut(stable)) return null;
-  const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
-  const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
-  if (!isRollingOut && discovery.request.skipsAnalysis) return null;
-  if (!isRollingOut)
-    return [
-      'stable-not-ready',
-      `has ${status.ready} of ${replicas} pods ready, ${status.available} available`,
-      buildUnhealthyStableAdvice(discovery),
-    ];
-  const advice = discovery.request.isRollback
-    ? buildUnhealthyStableAdvice(discovery)
-    : 'Wait for it to finish, or undo it.';
-  return ['stable-rolling-out', `is in the middle of a rollout: ${countsText}`, advice];
-};
-
 /**
  * True if stable's unready pods may be transient, as during a scale-up, a node replacement or another rollout. Always
  * false for `command: rollback`, which does not wait.
@@ -144,10 +118,8 @@ const mayStableBecomeReadyByItself = ({ request }: Discovery, { object, paused, 
   !request.isRollback && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
 /** Checks that stable is running and ready, and is not paused, terminating or in the middle of a rolling update. */
-export const checkStableHealth = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
-  const problem = findStableHealthProblem(discovery, stable);
-  if (problem === null) return [];
-  const [rule, message, advice] = problem;
+export const checkStableHealth = (discovery: Discovery, stable: Deployment, report: ReportFinding): void => {
+  const { status, replicas } = stable;
   const where = formatStableDeploymentName(discovery);
   const pods = listDeploymentPods(stable, discovery.replicaSets, discovery.pods);
   const podProblem = describeWorstPodProblem(pods);
@@ -156,7 +128,28 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment): rea
     mayStableBecomeReadyByItself(discovery, stable) && arePodsOnlyStarting(pods)
       ? ({ passes: 'perhaps' } as const)
       : {};
-  return [createFinding(rule, { where, message: `${where} ${message}${podProblemSuffix}.`, advice, ...options })];
+  const about = (state: string) => ({ where, message: `${where} ${state}${podProblemSuffix}.`, ...options });
+  const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
+
+  if (stable.object.metadata.deletionTimestamp !== undefined) {
+    report('stable-terminating', { ...about('is being deleted'), advice: 'Recreate it first.' });
+  } else if (stable.paused) {
+    const advice = `Run \`kubectl rollout resume deployment/${stable.name}\` first.`;
+    report('stable-paused', { ...about('is paused'), advice });
+  } else if (replicas === 0) {
+    report('stable-zero-replicas', { ...about('has 0 replicas'), advice: buildZeroReplicasAdvice(discovery, stable) });
+  } else if (isDeploymentRolledOut(stable)) {
+    return;
+  } else if (isRollingOut) {
+    const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
+    const advice = discovery.request.isRollback
+      ? buildUnhealthyStableAdvice(discovery)
+      : 'Wait for it to finish, or undo it.';
+    report('stable-rolling-out', { ...about(`is in the middle of a rollout: ${countsText}`), advice });
+  } else if (!discovery.request.skipsAnalysis) {
+    const state = `has ${status.ready} of ${replicas} pods ready, ${status.available} available`;
+    report('stable-not-ready', { ...about(state), advice: buildUnhealthyStableAdvice(discovery) });
+  }
 };
 
 const formatStableDeploymentName = (discovery: Discovery): string =>
@@ -212,16 +205,15 @@ export const buildDeploymentMissingFinding = (cache: ObjectCache, discovery: Dis
 /** Owners of these kinds would revert the rollout's changes, even if their owner reference lacks `controller: true`. */
 const REVERTING_OWNER_KINDS = new Set(['Rollout', 'Canary', 'Revision', 'Configuration']);
 
-export const checkStableOwnership = (discovery: Discovery, stable: Deployment): readonly Finding[] =>
-  (stable.object.metadata.ownerReferences ?? [])
-    .filter(({ controller, kind }) => controller === true || REVERTING_OWNER_KINDS.has(kind))
-    .map(({ kind, name, apiVersion }) =>
-      createFinding('controller-owns-stable', {
-        where: formatStableDeploymentName(discovery),
-        message: `${formatStableDeploymentName(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would revert the rollout's changes.`,
-        advice: buildOwnedDeploymentAdvice(findOwningKnativeService(stable)),
-      }),
-    );
+export const checkStableOwnership = (discovery: Discovery, stable: Deployment, report: ReportFinding): void => {
+  const where = formatStableDeploymentName(discovery);
+  for (const { controller, kind, name, apiVersion } of stable.object.metadata.ownerReferences ?? []) {
+    if (controller !== true && !REVERTING_OWNER_KINDS.has(kind)) continue;
+    const message = `${where} is owned by ${kind} ${name} (${apiVersion}), which would revert the rollout's changes.`;
+    const advice = buildOwnedDeploymentAdvice(findOwningKnativeService(stable));
+    report('controller-owns-stable', { where, message, advice });
+  }
+};
 
 const buildOwnedDeploymentAdvice = (service: string | null): string =>
   service === null

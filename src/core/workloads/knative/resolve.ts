@@ -1,9 +1,4 @@
-// Determines the revisions and templates for a Knative Service's rollout, and reports why the Service cannot be
-// released.
-
-import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import { type Finding, type FindingDetails, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { isConditionTrue } from '../../../base/kube/objects/conditions.ts';
 import {
   findConditionOfCurrentGeneration,
@@ -24,7 +19,7 @@ import type { UnknownRecord } from '../../../base/util/shape.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
 import { listPodSpecContainers, toJson } from '../deployment/read/shape.ts';
 import { withContainerImages } from '../deployment/read/template.ts';
-import { assignImagesToContainers } from '../deployment/version/images.ts';
+import { assignImagesToContainers, tryAssignImages } from '../deployment/version/images.ts';
 import { describeFailedCondition, findServingRevisionName, KNATIVE_SERVICE_LABEL } from './read.ts';
 
 export const KNATIVE_SERVICE_TITLE = 'Knative Service';
@@ -37,12 +32,10 @@ export const listKnativePreflightReads = ({ namespace, deployment }: WorkloadReq
 const findKnativeService = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
   getCachedObject(cache, createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment));
 
-const createKnativeServiceFindingBuilder =
-  ({ namespace, deployment }: WorkloadRequest) =>
-  (rule: RuleId, text: string, advice: string): Finding => {
-    const where = `${KNATIVE_SERVICE_TITLE} ${namespace}/${deployment}`;
-    return createFinding(rule, { where, message: `${where} ${text}.`, advice });
-  };
+const aboutService = ({ namespace, deployment }: WorkloadRequest, text: string): FindingDetails => {
+  const where = `${KNATIVE_SERVICE_TITLE} ${namespace}/${deployment}`;
+  return { where, message: `${where} ${text}.` };
+};
 
 /**
  * Predicts the name of the next Knative revision: the Service's name plus a number that each new template raises by one
@@ -62,33 +55,23 @@ export const predictNextRevisionName = (service: KubeObject): string | null => {
  */
 const MAX_SERVICE_NAME_LENGTH = 46;
 
-const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
-  const buildFinding = createKnativeServiceFindingBuilder(request);
+const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadRequest, report: ReportFinding): void => {
   const { name, deletionTimestamp } = service.metadata;
-  if (deletionTimestamp !== undefined)
-    return [buildFinding('stable-terminating', 'is being deleted', 'Recreate it first.')];
-  if (!isConditionTrue(findConditionOfCurrentGeneration(service, 'Ready'))) {
+  if (deletionTimestamp !== undefined) {
+    report('stable-terminating', { ...aboutService(request, 'is being deleted'), advice: 'Recreate it first.' });
+  } else if (!isConditionTrue(findConditionOfCurrentGeneration(service, 'Ready'))) {
     const reason = describeFailedCondition(service, 'Ready');
     const text = `is not ready${reason === null ? '' : ` (${reason})`}`;
-    return [buildFinding('stable-not-ready', text, 'Wait until it is ready, or fix it first.')];
+    report('stable-not-ready', { ...aboutService(request, text), advice: 'Wait until it is ready, or fix it first.' });
+  } else if (asString(asRecord(getKnativeTemplate(service)['metadata'])['name']) !== null) {
+    const text = 'sets its own revision name (spec.template.metadata.name), which a new revision cannot reuse';
+    const advice = 'Remove that field, so that Knative generates revision names.';
+    report('knative-revision-name', { ...aboutService(request, text), advice });
+  } else if (name.length > MAX_SERVICE_NAME_LENGTH || predictNextRevisionName(service) === null) {
+    const text = `has the latest revision ${getLatestCreatedRevision(service) || 'none'}, from which the next revision's name cannot be derived`;
+    const advice = `Keep the Service name within ${MAX_SERVICE_NAME_LENGTH} characters, and deploy once without a revision name so that Knative generates it.`;
+    report('knative-revision-name', { ...aboutService(request, text), advice });
   }
-  if (asString(asRecord(getKnativeTemplate(service)['metadata'])['name']) !== null)
-    return [
-      buildFinding(
-        'knative-revision-name',
-        'sets its own revision name (spec.template.metadata.name), which a new revision cannot reuse',
-        'Remove that field, so that Knative generates revision names.',
-      ),
-    ];
-  if (name.length > MAX_SERVICE_NAME_LENGTH || predictNextRevisionName(service) === null)
-    return [
-      buildFinding(
-        'knative-revision-name',
-        `has the latest revision ${getLatestCreatedRevision(service) || 'none'}, from which the next revision's name cannot be derived`,
-        `Keep the Service name within ${MAX_SERVICE_NAME_LENGTH} characters, and deploy once without a revision name so that Knative generates it.`,
-      ),
-    ];
-  return [];
 };
 
 /**
@@ -111,26 +94,23 @@ const withTemplateImages = (template: UnknownRecord, images: readonly ContainerI
   };
 };
 
-const assignImagesToKnativeContainers = (service: KubeObject, { version }: WorkloadRequest) =>
-  assignImagesToContainers(
-    {
-      name: service.metadata.name,
-      containers: listPodSpecContainers(asRecord(getKnativeTemplate(service)['spec'])),
-      title: KNATIVE_SERVICE_TITLE,
-    },
-    version.kind === 'images' ? version.images : [],
-  );
+const toContainerOwner = (service: KubeObject) => ({
+  name: service.metadata.name,
+  containers: listPodSpecContainers(asRecord(getKnativeTemplate(service)['spec'])),
+  title: KNATIVE_SERVICE_TITLE,
+});
+
+const listRequestedImages = ({ version }: WorkloadRequest) => (version.kind === 'images' ? version.images : []);
 
 /**
  * Reports that the serving revision is not the latest one. The latest revision's template changes are then released
  * along with the image.
  */
-const checkLatestRevisionIsServing = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
+const checkLatestRevisionIsServing = (service: KubeObject, request: WorkloadRequest, report: ReportFinding): void => {
   const [servingName, latestCreatedName] = [findServingRevisionName(service), getLatestCreatedRevision(service)];
-  if (servingName === latestCreatedName) return [];
-  const where = `${KNATIVE_SERVICE_TITLE} ${request.namespace}/${request.deployment}`;
-  const message = `${where} serves revision ${servingName}, but the new version is based on the template of ${latestCreatedName}. That revision's changes are released too.`;
-  return [createFinding('knative-older-revision', { where, message })];
+  if (servingName === latestCreatedName) return;
+  const text = `serves revision ${servingName}, but the new version is based on the template of ${latestCreatedName}. That revision's changes are released too`;
+  report('knative-older-revision', aboutService(request, text));
 };
 
 const buildKnativeTarget = (
@@ -164,22 +144,20 @@ const buildKnativeTarget = (
 };
 
 export const resolveKnativeTarget: Workload['resolve'] = (cache, request) => {
+  const findings: Finding[] = [];
+  const report = reportTo(findings);
   const service = findKnativeService(cache, request);
   if (service === null) {
     const advice = `Check \`kubectl -n ${request.namespace} get ksvc\`. For a Deployment, omit the \`ksvc/\` prefix.`;
-    return {
-      target: null,
-      findings: [createKnativeServiceFindingBuilder(request)('deployment-missing', 'does not exist', advice)],
-    };
+    report('deployment-missing', { ...aboutService(request, 'does not exist'), advice });
+    return { target: null, findings };
   }
-  const healthProblems = checkKnativeServiceReleasable(service, request);
-  if (healthProblems.length > 0) return { target: null, findings: healthProblems };
-  const { images, findings } = assignImagesToKnativeContainers(service, request);
+  checkKnativeServiceReleasable(service, request, report);
   if (findings.length > 0) return { target: null, findings };
-  return {
-    target: buildKnativeTarget(service, request, images),
-    findings: checkLatestRevisionIsServing(service, request),
-  };
+  const images = assignImagesToContainers(toContainerOwner(service), listRequestedImages(request), report);
+  if (findings.length > 0) return { target: null, findings };
+  checkLatestRevisionIsServing(service, request, report);
+  return { target: buildKnativeTarget(service, request, images), findings };
 };
 
 /** True if the Knative Service's latest revision has the requested images, is ready and serves the traffic. */
@@ -188,7 +166,7 @@ export const isRequestedVersionServing: Workload['isUnchanged'] = (cache, reques
   if (service === null || !isConditionTrue(findConditionOfCurrentGeneration(service, 'Ready'))) return false;
   const [servingName, latestReadyName] = [findServingRevisionName(service), getLatestReadyRevision(service)];
   if (servingName !== getLatestCreatedRevision(service) || servingName !== latestReadyName) return false;
-  const { images, findings } = assignImagesToKnativeContainers(service, request);
-  const containers = listPodSpecContainers(asRecord(getKnativeTemplate(service)['spec']));
-  return findings.length === 0 && images.length > 0 && containersRunImages(containers, images);
+  const owner = toContainerOwner(service);
+  const images = tryAssignImages(owner, listRequestedImages(request));
+  return images !== null && containersRunImages(owner.containers, images);
 };

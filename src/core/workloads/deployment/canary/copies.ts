@@ -1,5 +1,5 @@
 // Builds the canary's copies of the policies and monitors that cover only stable.
-import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
 import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
 import {
@@ -34,11 +34,6 @@ import { MAX_COPIED_BYTES } from './copied-resources.ts';
 import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
 import { buildCanaryDestinationRuleSpec } from './destination-rules.ts';
 import { buildCanaryNetworkPolicySpec, buildCanaryPeerNetworkPolicySpec } from './network-policies.ts';
-
-export interface CopyPlan {
-  readonly companions: readonly CopiedResource[];
-  readonly findings: readonly Finding[];
-}
 
 const MAX_COPIES = 50;
 export const MAX_COPY_NAME_LENGTH = 253;
@@ -237,30 +232,25 @@ const computeJsonByteSize = (copies: readonly CopiedResource[]): number => Buffe
 export const canCopiedResourcesFitInSavedState = (copies: readonly CopiedResource[]): boolean =>
   copies.length <= MAX_COPIES && computeJsonByteSize(copies) <= MAX_COPIED_BYTES;
 
-const checkCopiedResourcesFitInSavedState = (
-  copies: readonly CopiedResource[],
-  namespace: string,
-): readonly Finding[] => {
-  if (canCopiedResourcesFitInSavedState(copies)) return [];
+const reportCopiesTooLarge = (copies: readonly CopiedResource[], namespace: string, report: ReportFinding): void => {
   const bytes = computeJsonByteSize(copies);
   const message = `The canary needs ${copies.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MAX_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
   const advice = 'Copy fewer kinds, or change the large policies to select the canary too.';
-  return [createFinding('copies-too-large', { where: `namespace ${namespace}`, message, advice })];
+  report('copies-too-large', { where: `namespace ${namespace}`, message, advice });
 };
 
 /**
  * A PodDisruptionBudget that allows no evictions is copied unchanged, and the user is warned that it blocks node
  * drains.
  */
-const checkPdbsAllowEviction = (copies: readonly CopiedResource[]): readonly Finding[] =>
-  copies
-    .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && hasZeroMaxUnavailable(body))
-    .map(({ ref }) =>
-      createFinding('pdb-blocks-eviction', {
-        where: formatObjectRef(ref),
-        message: `${formatObjectRef(ref)}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`,
-      }),
-    );
+const checkPdbsAllowEviction = (copies: readonly CopiedResource[], report: ReportFinding): void => {
+  for (const { ref, body } of copies) {
+    if (ref.kind !== 'PodDisruptionBudget' || !hasZeroMaxUnavailable(body)) continue;
+    const where = formatObjectRef(ref);
+    const message = `${where}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`;
+    report('pdb-blocks-eviction', { where, message });
+  }
+};
 
 const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
   ['0', '0%'].includes(String(asRecord(asRecord(body)['spec'])['maxUnavailable']));
@@ -268,13 +258,16 @@ const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
 /**
  * Builds copies of the policies and monitors that cover stable but not the canary, for the kinds in the `copy` input.
  */
-export const buildCanaryPolicyCopies = (sources: CopySources): CopyPlan => {
+export const buildCanaryPolicyCopies = (sources: CopySources, report: ReportFinding): readonly CopiedResource[] => {
   const targets = collectLabelsAndServicesByVersion(sources);
   const canaryCopies = sources.request.copy.flatMap((kind) => buildCanaryPolicyCopiesOfKind(kind, sources, targets));
   const copies = [...canaryCopies, ...buildPreviewPolicyCopies(sources, canaryCopies)];
-  const sizeFindings = checkCopiedResourcesFitInSavedState(copies, targets.namespace);
-  if (sizeFindings.length > 0) return { companions: [], findings: sizeFindings };
-  return { companions: copies, findings: checkPdbsAllowEviction(copies) };
+  if (!canCopiedResourcesFitInSavedState(copies)) {
+    reportCopiesTooLarge(copies, targets.namespace, report);
+    return [];
+  }
+  checkPdbsAllowEviction(copies, report);
+  return copies;
 };
 
 /** Finds existing objects that have the name of a planned copy and were not created by this rollout. */

@@ -1,7 +1,7 @@
 // Validates and adopts the user-owned canary Deployment that `canary-deployment` names. The saved state calls it
 // `pair`.
 
-import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
 import {
   ANNOTATION_PREFIX,
@@ -30,17 +30,11 @@ export interface AdoptedCanary {
   readonly canaryService: string | null;
 }
 
-interface AdoptionResult {
-  /** Null if the Deployment cannot be used as the canary. The findings give the reason. */
-  readonly adopted: AdoptedCanary | null;
-  readonly findings: readonly Finding[];
-}
-
 /** Formats the name of the user-owned canary Deployment for messages. */
 const formatExistingCanaryName = ({ request }: Discovery): string =>
   `Deployment ${request.namespace}/${request.canaryDeployment ?? request.deployment}`;
 
-const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding => {
+const reportCanaryMissing = (discovery: Discovery, name: string, report: ReportFinding): void => {
   const names = discovery.deployments
     .map((deployment) => deployment.name)
     .filter((deployment) => deployment !== discovery.request.deployment);
@@ -49,11 +43,8 @@ const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding 
     closestName === null
       ? 'Remove `canary-deployment` to let the rollout create a temporary canary.'
       : `Did you mean "${closestName}"? Or remove \`canary-deployment\` to let the rollout create a temporary canary.`;
-  return createFinding('pair-missing', {
-    where: formatExistingCanaryName(discovery),
-    message: `${formatExistingCanaryName(discovery)} does not exist.`,
-    advice,
-  });
+  const where = formatExistingCanaryName(discovery);
+  report('pair-missing', { where, message: `${where} does not exist.`, advice });
 };
 
 /**
@@ -73,76 +64,74 @@ const listLockLabelsOfOtherRollouts = (discovery: Discovery, canary: Deployment)
   );
 };
 
-const checkCanaryOwnership = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
+const checkCanaryOwnership = (discovery: Discovery, canary: Deployment, report: ReportFinding): void => {
   const where = formatExistingCanaryName(discovery);
-
   const foreignTokens = listLockLabelsOfOtherRollouts(discovery, canary);
   const owner = findControllerOwnerRef(canary.object);
-  const findings: Finding[] = [];
   if (owner !== undefined) {
     const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the rollout's changes.`;
     const advice = 'Use a Deployment without an owner, or remove `canary-deployment`.';
-    findings.push(createFinding('controller-owns-canary', { where, message, advice }));
+    report('controller-owns-canary', { where, message, advice });
   }
   if (canary.object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE) {
     const message = `${where} is a temporary canary. The rollout that created it will delete it.`;
-    findings.push(createFinding('pair-made-by-rollout', { where, message, advice: 'Remove `canary-deployment`.' }));
+    report('pair-made-by-rollout', { where, message, advice: 'Remove `canary-deployment`.' });
   }
   if (foreignTokens.length > 0) {
     const message = `${where} is locked by a rollout of another Deployment (${formatNameList(foreignTokens)}).`;
     const advice = 'Wait for that rollout to end. If none is in progress, remove these labels.';
-    findings.push(createFinding('pair-in-use', { where, message, advice }));
+    report('pair-in-use', { where, message, advice });
   }
-  return findings;
 };
 
-const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
+const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment, report: ReportFinding): void => {
   const where = formatExistingCanaryName(discovery);
-  const buildUnhealthyFindings = (text: string, advice: string): readonly Finding[] => [
-    createFinding('pair-not-healthy', { where, message: `${where} ${text}.`, advice }),
-  ];
+  const reportUnhealthy = (text: string, advice: string): void =>
+    report('pair-not-healthy', { where, message: `${where} ${text}.`, advice });
   const { status, replicas } = canary;
-  if (canary.object.metadata.deletionTimestamp !== undefined)
-    return buildUnhealthyFindings('is being deleted', 'Recreate it first, or remove `canary-deployment`.');
-  if (canary.paused)
-    return buildUnhealthyFindings('is paused', `Run \`kubectl rollout resume deployment/${canary.name}\` first.`);
-  if (!status.observed || status.updated < replicas || status.replicas !== status.updated) {
+  if (canary.object.metadata.deletionTimestamp !== undefined) {
+    reportUnhealthy('is being deleted', 'Recreate it first, or remove `canary-deployment`.');
+  } else if (canary.paused) {
+    reportUnhealthy('is paused', `Run \`kubectl rollout resume deployment/${canary.name}\` first.`);
+  } else if (!status.observed || status.updated < replicas || status.replicas !== status.updated) {
     const countsText = `${status.updated} of ${replicas} pods updated, ${status.replicas} total`;
-    return buildUnhealthyFindings(`is in the middle of a rollout: ${countsText}`, 'Wait for it to finish, or undo it.');
+    reportUnhealthy(`is in the middle of a rollout: ${countsText}`, 'Wait for it to finish, or undo it.');
+  } else if (!isDeploymentRolledOut(canary)) {
+    const message = `${where} has only ${status.ready} of ${replicas} pods ready, and will be restored to that state after the rollout.`;
+    report('pair-pods-not-ready', { where, message });
   }
-  if (isDeploymentRolledOut(canary)) return [];
-  const text = `${where} has only ${status.ready} of ${replicas} pods ready, and will be restored to that state after the rollout.`;
-  return [createFinding('pair-pods-not-ready', { where, message: text })];
 };
 
 const checkCanaryHasReleasedContainers = (
   discovery: Discovery,
   canary: Deployment,
   version: ReleasedVersion,
-): readonly Finding[] =>
-  version.images
-    .filter(({ container }) => !canary.containers.some(({ name }) => name === container))
-    .map(({ container }) => {
-      const names = canary.containers.map(({ name }) => name);
-      const closestName = findClosestName(container, names) ?? (names.length === 1 ? names[0] : null);
-      const message = `${formatExistingCanaryName(discovery)} has no container "${container}", which is being released. Its containers: ${formatNameList(names)}.`;
-      const advice = `Rename ${closestName == null ? 'the container that runs this image' : `container "${closestName}"`} to "${container}". Or delete that Deployment, and remove \`canary-deployment\`.`;
-      return createFinding('pair-container-missing', { where: formatExistingCanaryName(discovery), message, advice });
-    });
+  report: ReportFinding,
+): void => {
+  const where = formatExistingCanaryName(discovery);
+  const names = canary.containers.map(({ name }) => name);
+  for (const { container } of version.images) {
+    if (names.includes(container)) continue;
+    const closestName = findClosestName(container, names) ?? (names.length === 1 ? names[0] : null);
+    const message = `${where} has no container "${container}", which is being released. Its containers: ${formatNameList(names)}.`;
+    const advice = `Rename ${closestName == null ? 'the container that runs this image' : `container "${closestName}"`} to "${container}". Or delete that Deployment, and remove \`canary-deployment\`.`;
+    report('pair-container-missing', { where, message, advice });
+  }
+};
 
 /**
  * Reports a `command: rollback` that would change more than images. A rollback restores a whole pod template, but in a
  * user-owned canary Deployment the action changes only the images.
  */
-const checkRollbackChangesOnlyImages = (version: ReleasedVersion, stable: Deployment): readonly Finding[] => {
-  if (version.template === null) return [];
+const checkRollbackChangesOnlyImages = (version: ReleasedVersion, stable: Deployment, report: ReportFinding): void => {
+  if (version.template === null) return;
   const paths = listChangedPaths(stable.template, version.template, 'template').filter(
     (path) => !path.endsWith('.image'),
   );
-  if (paths.length === 0) return [];
+  if (paths.length === 0) return;
   const message = `The previous version differs from the current one in more than images (${formatNameList(paths)}), but only images are updated in an existing canary Deployment.`;
   const advice = "Remove `canary-deployment`, so that the canary gets the previous version's full pod template.";
-  return [createFinding('pair-rollback-template', { where: 'canary-deployment', message, advice })];
+  report('pair-rollback-template', { where: 'canary-deployment', message, advice });
 };
 
 /** Reports differences between the canary's and stable's pod templates, other than labels and the released images. */
@@ -151,7 +140,8 @@ const checkCanaryTemplateMatchesStable = (
   stable: Deployment,
   canary: Deployment,
   version: ReleasedVersion,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const isReleasedImagePath = (path: string): boolean =>
     version.images.some(
       ({ container }) =>
@@ -164,10 +154,10 @@ const checkCanaryTemplateMatchesStable = (
   const paths = listChangedPaths(toComparableTemplate(stable), toComparableTemplate(canary), 'template').filter(
     (path) => !isReleasedImagePath(path),
   );
-  if (paths.length === 0) return [];
+  if (paths.length === 0) return;
   const where = formatExistingCanaryName(discovery);
   const text = `${where} differs from stable in more than images and labels: ${formatNameList(paths)}. The canary is analysed with its own configuration, which is not promoted to stable.`;
-  return [createFinding('pair-template-differs', { where, message: text })];
+  report('pair-template-differs', { where, message: text });
 };
 
 /**
@@ -178,12 +168,13 @@ const checkCanaryNotAlreadyReleased = (
   discovery: Discovery,
   canary: Deployment,
   version: ReleasedVersion,
-): readonly Finding[] => {
-  if (discovery.request.unit === 'requests' || canary.replicas === 0) return [];
-  if (!containersRunImages(canary.containers, version.images)) return [];
+  report: ReportFinding,
+): void => {
+  if (discovery.request.unit === 'requests' || canary.replicas === 0) return;
+  if (!containersRunImages(canary.containers, version.images)) return;
   const message = `${formatExistingCanaryName(discovery)} already runs the new version, with ${canary.replicas} pods behind the Service. Users reach it before it is analysed.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${canary.name} --replicas=0\`.`;
-  return [createFinding('pair-already-released', { where: formatExistingCanaryName(discovery), message, advice })];
+  report('pair-already-released', { where: formatExistingCanaryName(discovery), message, advice });
 };
 
 const pickDifferingLabels = (labels: Labels, baseline: Labels): Labels =>
@@ -227,12 +218,13 @@ const checkCanaryHasDistinctLabels = (
   discovery: Discovery,
   stable: Deployment,
   canary: Deployment,
-): readonly Finding[] => {
-  if (Object.keys(findCanaryOnlyLabels(stable, canary)).length > 0) return [];
+  report: ReportFinding,
+): void => {
+  if (Object.keys(findCanaryOnlyLabels(stable, canary)).length > 0) return;
   const patch = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
   const message = `The pods of ${formatExistingCanaryName(discovery)} have no label that distinguishes them from those of Deployment ${stable.name}.`;
   const advice = `Add a label: \`kubectl -n ${discovery.request.namespace} patch deployment ${canary.name} -p '${patch}'\`.`;
-  return [createFinding('pair-same-labels', { where: formatExistingCanaryName(discovery), message, advice })];
+  report('pair-same-labels', { where: formatExistingCanaryName(discovery), message, advice });
 };
 
 const formatServiceNames = (services: readonly KubeObject[]): string =>
@@ -248,7 +240,8 @@ const checkServicesSelectingCanary = (
   stable: Deployment,
   canary: Deployment,
   service: KubeObject | null,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { namespace, unit } = discovery.request;
   const matchingServices = discovery.services.filter(
     (candidate) =>
@@ -256,11 +249,10 @@ const checkServicesSelectingCanary = (
   );
   const sharedServices = matchingServices.filter((candidate) => serviceSelectsLabels(candidate, stable.labels));
   const canaryOnlyServices = matchingServices.filter((candidate) => !sharedServices.includes(candidate));
-  const findings: Finding[] = [];
   for (const canaryOnlyService of canaryOnlyServices) {
     const where = `Service ${namespace}/${canaryOnlyService.metadata.name}`;
     const message = `${where} selects only the pods of ${formatExistingCanaryName(discovery)}. Its clients get the new version from the start, regardless of the weight.`;
-    findings.push(createFinding('pair-direct-service', { where, message }));
+    report('pair-direct-service', { where, message });
   }
 
   if (unit === 'requests') {
@@ -272,12 +264,12 @@ const checkServicesSelectingCanary = (
       // If the route's own Service selects the pods of both versions, the route's weights would have no effect. `allow`
       // therefore cannot waive the finding for that Service.
       const options = sharedService === service ? {} : { allow: `Service/${name}` };
-      findings.push(createFinding('pair-service-shared', { where, message, advice, ...options }));
+      report('pair-service-shared', { where, message, advice, ...options });
     }
-    return findings;
+    return;
   }
 
-  if (service === null || sharedServices.includes(service)) return findings;
+  if (service === null || sharedServices.includes(service)) return;
   const sharedServicesText =
     sharedServices.length === 0
       ? 'No Service in the namespace selects both.'
@@ -285,8 +277,7 @@ const checkServicesSelectingCanary = (
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} does not select the pods of ${formatExistingCanaryName(discovery)}, so they would get no traffic with \`route: replicas\`.`;
   const advice = `${sharedServicesText} Set \`service\` to a Service that does, or split traffic with a route.`;
-  findings.push(createFinding('pair-service-mismatch', { where, message, advice }));
-  return findings;
+  report('pair-service-mismatch', { where, message, advice });
 };
 
 /** Reports a pod that the canary Service would select although the canary Deployment does not own it. */
@@ -294,21 +285,17 @@ const checkExistingCanarySelectorOverlap = (
   discovery: Discovery,
   canary: Deployment,
   relabel: Labels,
-): readonly Finding[] => {
-  if (discovery.request.unit === 'pods') return [];
+  report: ReportFinding,
+): void => {
+  if (discovery.request.unit === 'pods') return;
   const selector = { matchLabels: buildExistingCanarySelector(canary, relabel), matchExpressions: [] };
   const canaryPods = listDeploymentPods(canary, discovery.replicaSets, discovery.pods);
   const otherPods = discovery.pods.filter((pod) => !canaryPods.includes(pod) && !isPodBeingDeleted(pod, discovery));
   const foreignPod = otherPods.find(({ metadata }) => matchesLabelSelector(selector, metadata.labels ?? {}));
-  if (foreignPod === undefined) return [];
-  const message = `The labels of ${formatExistingCanaryName(discovery)} would also select pod ${foreignPod.metadata.name}, which is not part of the canary.`;
-  return [
-    createFinding('canary-selector-overlap', {
-      where: formatExistingCanaryName(discovery),
-      message,
-      advice: 'Delete the pod, or change its labels.',
-    }),
-  ];
+  if (foreignPod === undefined) return;
+  const where = formatExistingCanaryName(discovery);
+  const message = `The labels of ${where} would also select pod ${foreignPod.metadata.name}, which is not part of the canary.`;
+  report('canary-selector-overlap', { where, message, advice: 'Delete the pod, or change its labels.' });
 };
 
 /**
@@ -349,43 +336,34 @@ const buildExistingCanaryDeploymentRecord = (
 
 /**
  * Validates the Deployment that `canary-deployment` names, and reports every reason why it cannot be the canary.
- * Returns null if the input is unset, in which case the rollout creates the canary.
+ * Returns null if it cannot be used, or if the input is unset, in which case the rollout creates the canary.
  */
 export const adoptExistingCanaryDeployment = (
   discovery: Discovery,
   stable: Deployment,
   version: ReleasedVersion | null,
   service: KubeObject | null,
-): AdoptionResult | null => {
+  report: ReportFinding,
+): AdoptedCanary | null => {
   const name = discovery.request.canaryDeployment;
   if (name === null) return null;
   if (name === stable.name) {
     const message = `\`canary-deployment\` is set to ${formatExistingCanaryName(discovery)}, which is the stable Deployment.`;
-    return {
-      adopted: null,
-      findings: [
-        createFinding('pair-is-stable', {
-          where: 'canary-deployment',
-          message,
-          advice: 'Set it to the canary Deployment.',
-        }),
-      ],
-    };
+    report('pair-is-stable', { where: 'canary-deployment', message, advice: 'Set it to the canary Deployment.' });
+    return null;
   }
   const canary = discovery.deployments.find((deployment) => deployment.name === name);
-  if (canary === undefined) return { adopted: null, findings: [buildCanaryMissingFinding(discovery, name)] };
-  if (version === null) return { adopted: null, findings: [] };
-  const findings = [
-    ...checkCanaryOwnership(discovery, canary),
-    ...checkExistingCanaryHealth(discovery, canary),
-    ...checkRollbackChangesOnlyImages(version, stable),
-    ...checkCanaryHasReleasedContainers(discovery, canary, version),
-    ...checkCanaryNotAlreadyReleased(discovery, canary, version),
-    ...checkCanaryTemplateMatchesStable(discovery, stable, canary, version),
-    ...checkCanaryHasDistinctLabels(discovery, stable, canary),
-    ...checkServicesSelectingCanary(discovery, stable, canary, service),
-    ...checkExistingCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary)),
-  ];
+  if (canary === undefined) reportCanaryMissing(discovery, name, report);
+  if (canary === undefined || version === null) return null;
+  checkCanaryOwnership(discovery, canary, report);
+  checkExistingCanaryHealth(discovery, canary, report);
+  checkRollbackChangesOnlyImages(version, stable, report);
+  checkCanaryHasReleasedContainers(discovery, canary, version, report);
+  checkCanaryNotAlreadyReleased(discovery, canary, version, report);
+  checkCanaryTemplateMatchesStable(discovery, stable, canary, version, report);
+  checkCanaryHasDistinctLabels(discovery, stable, canary, report);
+  checkServicesSelectingCanary(discovery, stable, canary, service, report);
+  checkExistingCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary), report);
   const adopted = buildExistingCanaryDeploymentRecord(discovery, stable, canary, version, service);
-  return { adopted: Object.keys(adopted.relabel).length === 0 ? null : adopted, findings };
+  return Object.keys(adopted.relabel).length === 0 ? null : adopted;
 };

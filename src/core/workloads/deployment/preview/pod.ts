@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { type FencingGuard, truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
 import { isOwnedByThisRun } from '../../../../base/kube/objects/managed.ts';
 import {
@@ -83,10 +83,10 @@ export const checkPreviewPodConflicts = (
   discovery: Discovery,
   releasedStable: Deployment,
   preview: PreviewPod,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { request } = discovery;
   const labels = buildCanaryPodLabels(releasedStable.labels, preview.relabel);
-  const findings: Finding[] = [];
   const reportNameTaken = (kind: string, object: KubeObject): void => {
     if (isCreatedByThisRollout(object, request)) return;
     const { name } = object.metadata;
@@ -94,7 +94,7 @@ export const checkPreviewPodConflicts = (
     const deleteCommand = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
     const message = `${where} already exists, and \`preview\` needs that name.`;
     const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`;
-    findings.push(createFinding('preview-name-taken', { where, message, advice }));
+    report('preview-name-taken', { where, message, advice });
   };
   for (const { name, object } of discovery.deployments) {
     if (name === preview.deployment) reportNameTaken(DEPLOYMENT.kind, object);
@@ -114,9 +114,8 @@ export const checkPreviewPodConflicts = (
   if (selectingObject !== undefined) {
     const message = `${selectingObject} would select the \`preview\` pod, which must only receive preview requests.`;
     const advice = 'Change its selector to match a label value of its own pods, or remove `preview`.';
-    findings.push(createFinding('preview-pod-selected', { where: selectingObject, message, advice }));
+    report('preview-pod-selected', { where: selectingObject, message, advice });
   }
-  return findings;
 };
 
 /** Plans the creation of the single-pod Deployment and the Service that serve the `preview` input's requests. */

@@ -1,7 +1,6 @@
 // Warns about likely mistakes in the released images.
 
-import type { Finding } from '../../../../base/findings/finding.ts';
-import { createFinding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import {
   getImageRepository,
   hasMovingTag,
@@ -82,7 +81,8 @@ const checkWorkersStayingOnOldImage = (
   discovery: Discovery,
   stable: Deployment,
   images: readonly ContainerImage[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { namespace } = discovery.request;
   const staleWorkers: { name: string; command: string }[] = [];
   for (const worker of discovery.deployments) {
@@ -95,57 +95,49 @@ const checkWorkersStayingOnOldImage = (
   }
 
   const adviceIntro = "After promotion, copy stable's image:";
-  if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS)
-    return staleWorkers.map(({ name, command }) =>
-      createFinding('image-worker-left-behind', {
-        where: 'image',
-        message: `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`,
-        advice: `${adviceIntro}\n${command}`,
-      }),
-    );
+  if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS) {
+    for (const { name, command } of staleWorkers) {
+      const message = `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`;
+      report('image-worker-left-behind', { where: 'image', message, advice: `${adviceIntro}\n${command}` });
+    }
+    return;
+  }
   const commands = staleWorkers.slice(0, MAX_LISTED_COMMANDS).map(({ command }) => command);
   if (staleWorkers.length > MAX_LISTED_COMMANDS)
     commands.push(`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`);
   const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${formatNameList(staleWorkers.map(({ name }) => name))}.`;
   const advice = [adviceIntro, ...commands].join('\n');
-  return [createFinding('image-worker-left-behind', { where: 'image', message, advice })];
+  report('image-worker-left-behind', { where: 'image', message, advice });
 };
 
-const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Finding[] =>
-  images
-    .filter(({ image }) => hasMovingTag(image))
-    .map(({ image }) =>
-      createFinding('image-mutable-tag', {
-        where: 'image',
-        message: `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed. Give each build a unique tag, such as the commit SHA, or use its digest.`,
-      }),
-    );
+const checkMutableImageTags = (images: readonly ContainerImage[], report: ReportFinding): void => {
+  for (const { image } of images) {
+    if (!hasMovingTag(image)) continue;
+    const message = `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed. Give each build a unique tag, such as the commit SHA, or use its digest.`;
+    report('image-mutable-tag', { where: 'image', message });
+  }
+};
 
 /**
  * Warns if stable runs a mutable tag such as `latest`. Builds are often pushed under both a unique tag and `latest`, so
  * stable's new pods may already pull the new build, without any analysis.
  */
-const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[], report: ReportFinding): void => {
   for (const { container, image } of images) {
     const stableImage = stable.containers.find(({ name }) => name === container)?.image ?? '';
     if (!hasMovingTag(stableImage) || hasMovingTag(image)) continue;
     if (getImageRepository(stableImage) !== getImageRepository(image)) continue;
     const message = `Stable runs ${stableImage}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
-    findings.push(
-      createFinding('image-stable-mutable-tag', {
-        where: 'image',
-        message,
-        advice: 'Pin stable to the digest it runs.',
-      }),
-    );
+    report('image-stable-mutable-tag', { where: 'image', message, advice: 'Pin stable to the digest it runs.' });
   }
-  return findings;
 };
 
 /** Detects a local build name without a registry, which the cluster would pull from Docker Hub. */
-const checkImagesWithoutRegistry = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkImagesWithoutRegistry = (
+  stable: Deployment,
+  images: readonly ContainerImage[],
+  report: ReportFinding,
+): void => {
   for (const { container, image } of images) {
     const stableImage = stable.containers.find(({ name }) => name === container)?.image;
     const name = image.replace(/[:@].*/, '');
@@ -154,9 +146,8 @@ const checkImagesWithoutRegistry = (stable: Deployment, images: readonly Contain
     if (runningRepository === getImageRepository(image) || !runningRepository.endsWith(`/${name}`)) continue;
     const message = `${image} has no registry, so it is pulled from Docker Hub as ${getImageRepository(image)}. Container "${container}" currently runs ${stableImage}.`;
     const advice = `If this is the local build name, use ${runningRepository} instead of ${name}.`;
-    findings.push(createFinding('image-without-registry', { where: 'image', message, advice }));
+    report('image-without-registry', { where: 'image', message, advice });
   }
-  return findings;
 };
 
 /**
@@ -167,10 +158,11 @@ export const checkReleasedImages = (
   discovery: Discovery,
   stable: Deployment,
   images: readonly ContainerImage[],
-): readonly Finding[] => [
-  ...checkContainersMissingReleasedImage(stable, listContainersWithNewImages(stable, images)),
-  ...checkWorkersStayingOnOldImage(discovery, stable, images),
-  ...checkImagesWithoutRegistry(stable, images),
-  ...checkMutableImageTags(images),
-  ...checkStableMutableTag(stable, images),
-];
+  report: ReportFinding,
+): void => {
+  checkContainersMissingReleasedImage(stable, listContainersWithNewImages(stable, images), report);
+  checkWorkersStayingOnOldImage(discovery, stable, images, report);
+  checkImagesWithoutRegistry(stable, images, report);
+  checkMutableImageTags(images, report);
+  checkStableMutableTag(stable, images, report);
+};

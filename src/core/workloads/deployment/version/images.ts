@@ -1,19 +1,12 @@
 // Assigns the released images to containers, and reports containers that use a released repository but do not get the
 // new image.
 
-import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../../../../base/findings/finding.ts';
 import { getImageRepository, hasMovingTag, isSameImage } from '../../../../base/kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import type { ImageChange } from '../../../../base/model/spec.ts';
 import { findClosestName } from '../../../../base/util/name-suggestions.ts';
-import type { Result } from '../../../../base/util/units.ts';
-import { ok, problem } from '../../../../base/util/units.ts';
 import type { ContainerEntry, Deployment } from '../read/shape.ts';
-
-export interface ImageChoice {
-  readonly images: readonly ContainerImage[];
-  readonly findings: readonly Finding[];
-}
 
 const formatContainerNames = (containers: readonly ContainerEntry[]): string =>
   containers.map(({ name, list }) => (list === 'containers' ? name : `${name} (init)`)).join(', ');
@@ -21,34 +14,35 @@ const formatContainerNames = (containers: readonly ContainerEntry[]): string =>
 /** A workload that has containers. `title` is its kind as messages show it, and defaults to Deployment. */
 type ContainerOwner = Pick<Deployment, 'name' | 'containers'> & { readonly title?: string };
 
-const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange): Result<ContainerImage, Finding> => {
+const chooseContainer = (deployment: ContainerOwner, change: ImageChange, report: ReportFinding): string | null => {
   const appContainers = deployment.containers.filter(({ list }) => list === 'containers');
   const containerList = formatContainerNames(deployment.containers);
   if (change.container !== null) {
     const container = deployment.containers.find(({ name }) => name === change.container);
-    if (container !== undefined) return ok({ container: container.name, image: change.image });
+    if (container !== undefined) return container.name;
     const closestName = findClosestName(
       change.container,
       deployment.containers.map(({ name }) => name),
     );
     const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${containerList}.`;
     const advice = closestName === null ? null : `Did you mean "${closestName}=${change.image}"?`;
-    return problem(createFinding('image-container-missing', { where: 'image', message, advice }));
+    report('image-container-missing', { where: 'image', message, advice });
+    return null;
   }
   // If the pod also has an agent or a proxy, the app is the container that already runs this image repository.
   const sameRepository = appContainers.filter(
     ({ image }) => getImageRepository(image) === getImageRepository(change.image),
   );
   const [firstCandidate, ...others] = sameRepository.length === 1 ? sameRepository : appContainers;
-  if (firstCandidate !== undefined && others.length === 0)
-    return ok({ container: firstCandidate.name, image: change.image });
+  if (firstCandidate !== undefined && others.length === 0) return firstCandidate.name;
   const formatAssignment = ({ name }: ContainerEntry): string => `${name}=${change.image}`;
   const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${appContainers.length} containers (${containerList}), so \`image\` must specify the container.`;
   const advice =
     sameRepository.length > 1
       ? `To update all containers that use this repository, set:\nimage: |\n${sameRepository.map((container) => `  ${formatAssignment(container)}`).join('\n')}`
       : appContainers.map(formatAssignment).join(' or ');
-  return problem(createFinding('image-container-ambiguous', { where: 'image', message, advice }));
+  report('image-container-ambiguous', { where: 'image', message, advice });
+  return null;
 };
 
 const getImageBaseName = (image: string): string => getImageRepository(image).split('/').at(-1) ?? '';
@@ -72,8 +66,8 @@ const filterImagesByRepository = (
   return { matchingChanges, unknownChanges };
 };
 
-const buildUnknownRepositoryFinding = (deployment: ContainerOwner, image: string): Finding =>
-  createFinding('image-repository-unknown', {
+const reportUnknownRepository = (deployment: ContainerOwner, image: string, report: ReportFinding): void =>
+  report('image-repository-unknown', {
     where: 'image',
     message: `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((container) => `${container.name} (${container.image})`).join(', ')}.`,
     advice:
@@ -84,28 +78,38 @@ const buildUnknownRepositoryFinding = (deployment: ContainerOwner, image: string
  * Decides which container gets which image. An image without a container name goes to the only container, or to the
  * only one that runs its repository. Init containers must be named.
  */
-export const assignImagesToContainers = (deployment: ContainerOwner, changes: readonly ImageChange[]): ImageChoice => {
+export const assignImagesToContainers = (
+  deployment: ContainerOwner,
+  changes: readonly ImageChange[],
+  report: ReportFinding,
+): readonly ContainerImage[] => {
   const { matchingChanges, unknownChanges } = filterImagesByRepository(deployment, changes);
   const images: ContainerImage[] = [];
-  const findings: Finding[] = [];
   for (const change of matchingChanges) {
-    const assignment = assignImageToContainer(deployment, change);
-    if (assignment.ok) images.push(assignment.value);
-    else findings.push(assignment.problem);
+    const container = chooseContainer(deployment, change, report);
+    if (container !== null) images.push({ container, image: change.image });
   }
-  for (const { image } of unknownChanges) findings.push(buildUnknownRepositoryFinding(deployment, image));
+  for (const { image } of unknownChanges) reportUnknownRepository(deployment, image, report);
 
   const assignedContainers = new Set<string>();
   for (const { container } of images) {
     if (assignedContainers.has(container)) {
       const message = `Two images are specified for container "${container}".`;
-      findings.push(
-        createFinding('image-container-repeated', { where: 'image', message, advice: 'Remove one of them.' }),
-      );
+      report('image-container-repeated', { where: 'image', message, advice: 'Remove one of them.' });
     }
     assignedContainers.add(container);
   }
-  return { images, findings };
+  return images;
+};
+
+/** Like `assignImagesToContainers`, but returns null if there is a problem to report or no image. */
+export const tryAssignImages = (
+  deployment: ContainerOwner,
+  changes: readonly ImageChange[],
+): readonly ContainerImage[] | null => {
+  const findings: Finding[] = [];
+  const images = assignImagesToContainers(deployment, changes, reportTo(findings));
+  return findings.length === 0 && images.length > 0 ? images : null;
 };
 
 /** Among containers that share an image repository, finds the container most likely to run the released build. */
@@ -128,7 +132,8 @@ const findReleasedContainer = (
 export const checkContainersMissingReleasedImage = (
   stable: Deployment,
   newContainers: readonly ContainerEntry[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const findStableImage = ({ name }: ContainerEntry): string | undefined =>
     stable.containers.find((candidate) => candidate.name === name)?.image;
   const isChanged = (container: ContainerEntry): boolean => !isSameImage(findStableImage(container), container.image);
@@ -142,7 +147,6 @@ export const checkContainersMissingReleasedImage = (
       ? `${name} gets ${container.image} from the manifest`
       : `${name} keeps ${container.image}`;
   };
-  const findings: Finding[] = [];
   for (const sameRepository of Map.groupBy(newContainers, ({ image }) => getImageRepository(image)).values()) {
     const released = findReleasedContainer(sameRepository, isChanged);
     if (released === undefined) continue;
@@ -153,7 +157,6 @@ export const checkContainersMissingReleasedImage = (
     const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
     const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
     const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
-    findings.push(createFinding('image-container-left-behind', { where: 'image', message, advice }));
+    report('image-container-left-behind', { where: 'image', message, advice });
   }
-  return findings;
 };

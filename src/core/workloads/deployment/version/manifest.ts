@@ -1,5 +1,5 @@
 // Reads the new version from a manifest, and reports fields that conflict with the cluster or are not released.
-import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
 import {
   buildAddOperation,
   buildJsonPatchRequest,
@@ -33,18 +33,15 @@ const formatManifestPosition = ({ file }: Manifest, { line, column }: FilePositi
 
 const checkManifestNamespace = (
   manifest: Manifest,
-  { namespace, deployment }: Pick<WorkloadRequest, 'namespace' | 'deployment'>,
-): readonly Finding[] => {
-  if (manifest.namespace === null || manifest.namespace === namespace) return [];
+  namespace: string,
+  deployment: string,
+  report: ReportFinding,
+): void => {
+  if (manifest.namespace === null || manifest.namespace === namespace) return;
+  const where = formatManifestPosition(manifest, manifest.places.namespace);
   const message = `The manifest puts Deployment ${deployment} in namespace ${manifest.namespace}, but the release targets ${namespace}.`;
   const advice = `Set \`namespace: ${manifest.namespace}\`, or change the manifest.`;
-  return [
-    createFinding('manifest-namespace-mismatch', {
-      where: formatManifestPosition(manifest, manifest.places.namespace),
-      message,
-      advice,
-    }),
-  ];
+  report('manifest-namespace-mismatch', { where, message, advice });
 };
 
 const formatMatchLabels = (selector: unknown): string =>
@@ -58,21 +55,16 @@ const toCanonicalSelector = (spec: unknown): string => {
   return toCanonicalJson([matchLabels ?? {}, matchExpressions ?? []]);
 };
 
-const checkManifestSelectorUnchanged = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+const checkManifestSelectorUnchanged = (manifest: Manifest, stable: Deployment, report: ReportFinding): void => {
   const [liveSpec, manifestSpec] = [stable.object['spec'], manifest.deployment['spec']];
-  if (toCanonicalSelector(liveSpec) === toCanonicalSelector(manifestSpec)) return [];
+  if (toCanonicalSelector(liveSpec) === toCanonicalSelector(manifestSpec)) return;
   const [liveSelector, manifestSelector] = [asRecord(liveSpec)['selector'], asRecord(manifestSpec)['selector']].map(
     formatMatchLabels,
   );
+  const where = formatManifestPosition(manifest, manifest.places.selector);
   const message = `The selector of Deployment ${stable.name} is ${liveSelector} in the cluster and ${manifestSelector} in the manifest, but selectors are immutable.`;
   const advice = 'Use the existing selector, or release under a different name.';
-  return [
-    createFinding('manifest-selector-changed', {
-      where: formatManifestPosition(manifest, manifest.places.selector),
-      message,
-      advice,
-    }),
-  ];
+  report('manifest-selector-changed', { where, message, advice });
 };
 
 const UNCOMPARED_SPEC_FIELDS = new Set(['selector', 'template', ...POD_FIELDS_BY_PARENT.flatMap(([, keys]) => keys)]);
@@ -81,18 +73,16 @@ const UNCOMPARED_SPEC_FIELDS = new Set(['selector', 'template', ...POD_FIELDS_BY
  * Reports a pod field that is placed directly under the Deployment's `spec`, where it has no effect. This is not an
  * error, because the pod template is valid without the field, and may have been released that way for a long time.
  */
-const checkMisplacedPodFields = ({ file, places, deployment }: Manifest): readonly Finding[] =>
-  POD_FIELDS_BY_PARENT.flatMap(([parentPath, keys]) =>
-    keys
-      .filter((key) => asRecord(deployment['spec'])[key] != null)
-      .map((key) =>
-        createFinding('manifest-misplaced-field', {
-          where: `${file}:${places.deployment.line}`,
-          message: `\`spec.${key}\` is not a field of a ${String(deployment['kind'])}, so it does not reach the pods.`,
-          advice: `Move it under \`${parentPath}\`.`,
-        }),
-      ),
-  );
+const checkMisplacedPodFields = ({ file, places, deployment }: Manifest, report: ReportFinding): void => {
+  const where = `${file}:${places.deployment.line}`;
+  for (const [parentPath, keys] of POD_FIELDS_BY_PARENT) {
+    for (const key of keys) {
+      if (asRecord(deployment['spec'])[key] == null) continue;
+      const message = `\`spec.${key}\` is not a field of a ${String(deployment['kind'])}, so it does not reach the pods.`;
+      report('manifest-misplaced-field', { where, message, advice: `Move it under \`${parentPath}\`.` });
+    }
+  }
+};
 
 /**
  * These labels change with every release of a Helm chart, and do not affect behaviour:
@@ -101,7 +91,7 @@ const checkMisplacedPodFields = ({ file, places, deployment }: Manifest): readon
 const CHART_VERSION_LABELS = new Set(['helm.sh/chart', 'chart', 'app.kubernetes.io/version']);
 
 /** Only the manifest's pod template is released, so its other differences from the cluster are reported. */
-const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment, report: ReportFinding): void => {
   const { labels, annotations } = asRecord(manifest.deployment['metadata']);
   const spec = omitKeys(asRecord(manifest.deployment['spec']), UNCOMPARED_SPEC_FIELDS);
   const metadata = { labels: labels == null ? labels : omitKeys(asRecord(labels), CHART_VERSION_LABELS), annotations };
@@ -110,19 +100,17 @@ const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment): 
     ...listPathsDifferingFromManifest(stable.object['spec'], spec, 'spec'),
   ];
   const switchesToRecreate = asRecord(spec['strategy'])['type'] === 'Recreate' && paths.includes('spec.strategy.type');
-  if (paths.length === 0) return [];
+  if (paths.length === 0) return;
   const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
   const message = `Only the pod template of ${String(manifest.deployment['kind'])} ${stable.name} is released. These fields differ from the cluster and are not applied: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
   const advice = switchesToRecreate
     ? 'Remove the Recreate strategy from the file before you apply it, or the next release will be rejected.'
     : 'Apply them in your own deploy step, after promotion. The file also contains the new pod template.';
-  return [
-    createFinding('manifest-unreleased-fields', {
-      where: `${manifest.file}:${manifest.places.deployment.line}`,
-      message,
-      advice,
-    }),
-  ];
+  report('manifest-unreleased-fields', {
+    where: `${manifest.file}:${manifest.places.deployment.line}`,
+    message,
+    advice,
+  });
 };
 
 /** Reports manifest fields that conflict with the live Deployment, or that the release does not apply. */
@@ -130,12 +118,13 @@ export const checkManifestAgainstCluster = (
   manifest: Manifest,
   live: Deployment,
   namespace: string,
-): readonly Finding[] => [
-  ...checkManifestNamespace(manifest, { namespace, deployment: live.name }),
-  ...checkManifestSelectorUnchanged(manifest, live),
-  ...checkMisplacedPodFields(manifest),
-  ...checkUnreleasedManifestFields(manifest, live),
-];
+  report: ReportFinding,
+): void => {
+  checkManifestNamespace(manifest, namespace, live.name, report);
+  checkManifestSelectorUnchanged(manifest, live, report);
+  checkMisplacedPodFields(manifest, report);
+  checkUnreleasedManifestFields(manifest, live, report);
+};
 
 /**
  * Copies the markers that `kubectl rollout restart` and Reloader added to stable's pod template into the manifest's
@@ -155,16 +144,11 @@ const buildDeploymentCreateRequest = (manifest: Manifest, { namespace, deploymen
   };
 };
 
-const checkManifestHasReplicas = (manifest: Manifest): readonly Finding[] => {
-  if (asRecord(manifest.deployment['spec'])['replicas'] !== 0) return [];
+const checkManifestHasReplicas = (manifest: Manifest, report: ReportFinding): void => {
+  if (asRecord(manifest.deployment['spec'])['replicas'] !== 0) return;
   const where = formatManifestPosition(manifest, manifest.places.deployment);
-  return [
-    createFinding('manifest-zero-replicas', {
-      where,
-      message: 'With `replicas: 0`, no pods would run.',
-      advice: 'Set `replicas` to 1 or more.',
-    }),
-  ];
+  const message = 'With `replicas: 0`, no pods would run.';
+  report('manifest-zero-replicas', { where, message, advice: 'Set `replicas` to 1 or more.' });
 };
 
 /**
@@ -176,13 +160,16 @@ export const planManifestWrite = (cache: ObjectCache, request: WorkloadRequest):
   if (version.kind !== 'manifest') return { write: null, findings: [] };
   const { manifest } = version;
   const { stable } = readNamespaceObjectsFromCache(cache, request);
-  const namespaceProblems = checkManifestNamespace(manifest, request);
-  if (stable === null)
-    return {
-      write: buildDeploymentCreateRequest(manifest, request),
-      findings: [...namespaceProblems, ...checkManifestHasReplicas(manifest)],
-    };
-  const findings = checkManifestAgainstCluster(manifest, stable, request.namespace);
+  if (stable === null) {
+    const findings = collectFindings((report) => {
+      checkManifestNamespace(manifest, request.namespace, request.deployment, report);
+      checkManifestHasReplicas(manifest, report);
+    });
+    return { write: buildDeploymentCreateRequest(manifest, request), findings };
+  }
+  const findings = collectFindings((report) =>
+    checkManifestAgainstCluster(manifest, stable, request.namespace, report),
+  );
   const template: Json = toJson(withStableRestartMarkers(getManifestPodTemplate(manifest), stable));
   const write = buildJsonPatchRequest(createObjectRef(DEPLOYMENT, request.namespace, request.deployment), [
     buildTestOperation('/metadata/uid', stable.uid),

@@ -1,7 +1,6 @@
 // Reports the ports and fields that stable's pods have and the new pod template lacks.
 
-import type { Finding } from '../../../../base/findings/finding.ts';
-import { createFinding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
 import { serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
 import { formatNameList } from '../../../../base/util/name-suggestions.ts';
@@ -23,40 +22,31 @@ export const checkRemovedPortsAndFields = (
   stable: Deployment,
   releasedStable: Deployment,
   routedService: KubeObject | null,
-): readonly Finding[] => [
-  ...discovery.services
-    .filter((service) => serviceSelectsLabels(service, stable.labels))
-    .filter(({ metadata }) => !discovery.request.retargetedServices?.includes(metadata.name))
-    .flatMap((service) =>
-      checkServicePortsDeclared(
-        service,
-        getDeploymentPodSpec(stable),
-        getDeploymentPodSpec(releasedStable),
-        service === routedService,
-      ),
-    ),
-  ...checkManifestDropsFields(discovery, getDeploymentPodSpec(stable), getDeploymentPodSpec(releasedStable)),
-];
+  report: ReportFinding,
+): void => {
+  const [currentPodSpec, newPodSpec] = [getDeploymentPodSpec(stable), getDeploymentPodSpec(releasedStable)];
+  for (const service of discovery.services) {
+    if (!serviceSelectsLabels(service, stable.labels)) continue;
+    if (discovery.request.retargetedServices?.includes(service.metadata.name)) continue;
+    checkServicePortsDeclared(service, currentPodSpec, newPodSpec, service === routedService, report);
+  }
+  checkManifestDropsFields(discovery, currentPodSpec, newPodSpec, report);
+};
 
 const checkServicePortsDeclared = (
   service: KubeObject,
   currentPodSpec: UnknownRecord,
   newPodSpec: UnknownRecord,
   isRouted: boolean,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const removedPorts = listRemovedTargetPorts(service, currentPodSpec, newPodSpec);
-  if (removedPorts.length === 0) return [];
+  if (removedPorts.length === 0) return;
   const where = `Service ${service.metadata.namespace}/${service.metadata.name}`;
   const message = `${where} targets port ${toSanitizedLine(formatNameList(removedPorts))}, which the new version does not declare.`;
   const advice = 'Set `targetPort` to a port name that both versions have. The port number can then differ.';
-  return [
-    createFinding('service-port-lost', {
-      where,
-      message,
-      advice,
-      severity: isRouted && !canPodReceiveServiceTraffic(service, newPodSpec) ? 'error' : 'warning',
-    }),
-  ];
+  const severity = isRouted && !canPodReceiveServiceTraffic(service, newPodSpec) ? 'error' : 'warning';
+  report('service-port-lost', { where, message, advice, severity });
 };
 
 const listRemovedKeys = (current: UnknownRecord, updated: UnknownRecord): readonly string[] =>
@@ -77,10 +67,11 @@ const checkManifestDropsFields = (
   { request: { version } }: Discovery,
   currentPodSpec: UnknownRecord,
   newPodSpec: UnknownRecord,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   // The comparison needs the template from the API server's dry run. Without it, every defaulted field would look
   // missing.
-  if (version.kind !== 'manifest' || version.template === null) return [];
+  if (version.kind !== 'manifest' || version.template === null) return;
   const containers = indexByName(newPodSpec['containers']);
   const containerPaths = Object.entries(indexByName(currentPodSpec['containers'])).flatMap(([name, container]) => {
     if (!Object.hasOwn(containers, name)) return [`containers[${name}]`];
@@ -93,9 +84,9 @@ const checkManifestDropsFields = (
     );
   });
   const paths = [...listRemovedKeys(currentPodSpec, newPodSpec), ...containerPaths];
-  if (paths.length === 0) return [];
+  if (paths.length === 0) return;
   const message = `The manifest omits settings that the running pods have: ${toSanitizedLine(formatNameList(paths))}.`;
   const advice =
     'If another tool or `kubectl set` added them and the new version needs them, add them to the manifest.';
-  return [createFinding('manifest-drops-fields', { where: version.manifest.file, message, advice })];
+  report('manifest-drops-fields', { where: version.manifest.file, message, advice });
 };

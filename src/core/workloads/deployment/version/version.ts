@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
 import { parseLastReleaseAnnotation } from '../../../../base/kube/objects/last-release.ts';
@@ -29,16 +29,10 @@ export interface ReleasedVersion {
   readonly manifest?: string;
 }
 
-interface VersionChoice {
-  /** The version to release. Null if `command: rollback` finds no previous version. */
-  readonly version: ReleasedVersion | null;
-  readonly findings: readonly Finding[];
-}
-
 const formatStableDeploymentName = ({ request }: Discovery): string =>
   `Deployment ${request.namespace}/${request.deployment}`;
 
-const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment): Finding => {
+const reportNoPreviousRevision = (discovery: Discovery, stable: Deployment, report: ReportFinding): void => {
   const where = formatStableDeploymentName(discovery);
   const keepsNoHistory = asBuiltInKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
   const baseAdvice = 'Release the previous image with `command: run`';
@@ -48,7 +42,7 @@ const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment
   const advice = keepsNoHistory
     ? `${baseAdvice}, and set revisionHistoryLimit to 1 or more for future rollbacks.`
     : `${baseAdvice}.`;
-  return createFinding('rollback-no-revision', { where, message, advice });
+  report('rollback-no-revision', { where, message, advice });
 };
 
 /**
@@ -70,8 +64,8 @@ export const findPreviousReplicaSet = (stable: KubeObject, replicaSets: readonly
 const describePodTemplateSource = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
 
-const buildLabelsChangedFinding = (discovery: Discovery, message: string): Finding =>
-  createFinding('template-labels-changed', {
+const reportLabelsChanged = (discovery: Discovery, message: string, report: ReportFinding): void =>
+  report('template-labels-changed', {
     where: formatStableDeploymentName(discovery),
     message,
     advice:
@@ -88,18 +82,17 @@ const checkNewLabelsMatchSelectors = (
   discovery: Discovery,
   stable: Deployment,
   releasedStable: Deployment,
-): readonly Finding[] => {
-  const findings: Finding[] = [];
+  report: ReportFinding,
+): void => {
   if (!matchesLabelSelector(stable.selector, releasedStable.labels)) {
     const message = `${formatStableDeploymentName(discovery)} does not select the pods of ${describePodTemplateSource(discovery)}.`;
-    findings.push(buildLabelsChangedFinding(discovery, message));
+    reportLabelsChanged(discovery, message, report);
   }
   for (const service of discovery.services) {
     if (!serviceSelectsLabels(service, stable.labels) || serviceSelectsLabels(service, releasedStable.labels)) continue;
     const message = `Service ${service.metadata.name} selects the current pods, but not those of ${describePodTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, releasedStable))}.`;
-    findings.push(buildLabelsChangedFinding(discovery, message));
+    reportLabelsChanged(discovery, message, report);
   }
-  return findings;
 };
 
 const MAX_LISTED_PATHS = 10;
@@ -110,16 +103,17 @@ const checkRollbackChangesConfig = (
   stable: Deployment,
   releasedStable: Deployment,
   revision: number,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const currentTemplate = withoutConfigVersion(withoutRestartMarkers(stable.template));
   const previousTemplate = withoutConfigVersion(withoutRestartMarkers(releasedStable.template));
   const paths = listChangedPaths(currentTemplate, previousTemplate, 'template').filter(
     (path) => !path.endsWith('.image'),
   );
-  if (paths.length === 0) return [];
+  if (paths.length === 0) return;
   const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
   const message = `Revision ${revision} of ${formatStableDeploymentName(discovery)} differs from the current version in more than images: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
-  return [createFinding('rollback-changes-config', { where: formatStableDeploymentName(discovery), message })];
+  report('rollback-changes-config', { where: formatStableDeploymentName(discovery), message });
 };
 
 const toContainerImages = (containers: Deployment['containers']): readonly ContainerImage[] =>
@@ -141,49 +135,56 @@ const listReleasedImages = (stable: Deployment, releasedStable: Deployment): rea
     : toContainerImages(releasedStable.containers.filter(({ list }) => list === 'containers'));
 };
 
-const resolvePreviousVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
+const resolvePreviousVersion = (
+  discovery: Discovery,
+  stable: Deployment,
+  report: ReportFinding,
+): ReleasedVersion | null => {
   const replicaSet = findPreviousReplicaSet(stable.object, discovery.replicaSets);
-  if (replicaSet === null) return { version: null, findings: [buildNoPreviousRevisionFinding(discovery, stable)] };
+  if (replicaSet === null) {
+    reportNoPreviousRevision(discovery, stable, report);
+    return null;
+  }
   const template = readReplicaSetTemplate(replicaSet);
   const releasedStable = withPodTemplate(stable, template);
-  return {
-    version: { releasedStable, images: listReleasedImages(stable, releasedStable), template: toJson(template) },
-    findings: [
-      ...checkNewLabelsMatchSelectors(discovery, stable, releasedStable),
-      ...checkRollbackChangesConfig(discovery, stable, releasedStable, getReplicaSetRevision(replicaSet)),
-    ],
-  };
+  checkNewLabelsMatchSelectors(discovery, stable, releasedStable, report);
+  checkRollbackChangesConfig(discovery, stable, releasedStable, getReplicaSetRevision(replicaSet), report);
+  return { releasedStable, images: listReleasedImages(stable, releasedStable), template: toJson(template) };
 };
 
 const resolveManifestVersion = (
   discovery: Discovery,
   stable: Deployment,
   requestedVersion: ManifestVersion,
-): VersionChoice => {
+  report: ReportFinding,
+): ReleasedVersion => {
   const template = resolveManifestTemplate(requestedVersion);
   const releasedStable = withPodTemplate(stable, template);
+  checkNewLabelsMatchSelectors(discovery, stable, releasedStable, report);
+  checkContainersMissingReleasedImage(stable, releasedStable.containers, report);
   return {
-    version: {
-      releasedStable,
-      images: listReleasedImages(stable, releasedStable),
-      template: toJson(template),
-      manifest: hashManifestTemplate(requestedVersion.manifest),
-    },
-    findings: [
-      ...checkNewLabelsMatchSelectors(discovery, stable, releasedStable),
-      ...checkContainersMissingReleasedImage(stable, releasedStable.containers),
-    ],
+    releasedStable,
+    images: listReleasedImages(stable, releasedStable),
+    template: toJson(template),
+    manifest: hashManifestTemplate(requestedVersion.manifest),
   };
 };
 
-/** Determines the images or pod template to release, from the request and stable's ReplicaSets. */
-export const resolveReleasedVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
+/**
+ * Determines the images or pod template to release, from the request and stable's ReplicaSets. Returns null if
+ * `command: rollback` finds no previous version.
+ */
+export const resolveReleasedVersion = (
+  discovery: Discovery,
+  stable: Deployment,
+  report: ReportFinding,
+): ReleasedVersion | null => {
   const { version } = discovery.request;
-  if (version.kind === 'previous') return resolvePreviousVersion(discovery, stable);
-  if (version.kind === 'manifest') return resolveManifestVersion(discovery, stable, version);
-  const { images, findings } = assignImagesToContainers(stable, version.images);
-  const releasedVersion = { releasedStable: stable, images, template: null };
-  return { version: releasedVersion, findings: [...findings, ...checkReleasedImages(discovery, stable, images)] };
+  if (version.kind === 'previous') return resolvePreviousVersion(discovery, stable, report);
+  if (version.kind === 'manifest') return resolveManifestVersion(discovery, stable, version, report);
+  const images = assignImagesToContainers(stable, version.images, report);
+  checkReleasedImages(discovery, stable, images, report);
+  return { releasedStable: stable, images, template: null };
 };
 
 /**
@@ -195,12 +196,11 @@ export const checkDistinguishingLabelsUnchanged = (
   stable: Deployment,
   releasedStable: Deployment,
   relabel: Readonly<Record<string, string>>,
-): readonly Finding[] =>
-  Object.keys(relabel)
-    .filter((key) => stable.labels[key] !== releasedStable.labels[key])
-    .map((key) =>
-      buildLabelsChangedFinding(
-        discovery,
-        `Label ${key} has a different value in ${describePodTemplateSource(discovery)}.`,
-      ),
-    );
+  report: ReportFinding,
+): void => {
+  for (const key of Object.keys(relabel)) {
+    if (stable.labels[key] === releasedStable.labels[key]) continue;
+    const message = `Label ${key} has a different value in ${describePodTemplateSource(discovery)}.`;
+    reportLabelsChanged(discovery, message, report);
+  }
+};
