@@ -1,6 +1,6 @@
 // Reads stable's metrics from before the rollout, and calibrates the canary analysis with them.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { ReportFinding } from '../base/findings/finding.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
 import type { BoundQuery, Sample } from '../base/model/sample.ts';
 import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
@@ -65,23 +65,22 @@ export const calibrateMetrics = (
   metrics: readonly EvidenceSpec[],
   { history, current }: StableSamples,
   canaryPods: number,
-  isSticky = false,
-): Pick<PlanInputs, 'metrics' | 'calibrations'> & { readonly findings: readonly Finding[] } => {
+  isSticky: boolean,
+  report: ReportFinding,
+): Pick<PlanInputs, 'metrics' | 'calibrations'> => {
   const calibratedMetrics: EvidenceSpec[] = [];
   const calibrations = new Map<string, PlanInputs['calibrations'][string]>();
-  const findings: Finding[] = [];
   for (const metric of metrics) {
     const historySample = findMetricSample(history, metric);
     const calibration = calibrateMetric(metric, historySample, canaryPods, findMetricSample(current, metric), isSticky);
     const bounds = metric.kind === 'counted' ? [null] : calibration.bounds;
     calibratedMetrics.push(withStableBaselineFailureRatio(metric, historySample, bounds));
     calibrations.set(metric.name, calibration);
-    if (calibration.history === null && !hasOnlyProbeTraffic(metric, history))
-      findings.push(buildNoHistoryFinding(metric));
+    if (calibration.history === null && !hasOnlyProbeTraffic(metric, history)) reportNoHistory(metric, report);
     if (metric.kind === 'latency' && calibration.bounds.length === 0 && !hasMeanLatency(metric, current))
-      findings.push(buildMissingBucketsFinding(metric, findMetricSample(current, metric)));
+      reportMissingBuckets(metric, findMetricSample(current, metric), report);
   }
-  return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations), findings };
+  return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations) };
 };
 
 /** True if a preset's latency can be compared by its mean, which needs no bucket. */
@@ -100,8 +99,8 @@ const hasMeanLatency = (metric: LatencySpec, current: StableSamples['current']):
 const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: StableSamples['history']): boolean =>
   metric.signals !== undefined && computeHistoricalRequestRate(findMetricSample(history, metric)) === 0;
 
-const buildNoHistoryFinding = ({ name }: EvidenceSpec): Finding =>
-  createFinding('metrics-no-history', {
+const reportNoHistory = ({ name }: EvidenceSpec, report: ReportFinding): void =>
+  report('metrics-no-history', {
     where: formatMetricLocation({ name }),
     message:
       'The metrics provider has no history for stable. Whether its errors come in bursts will be measured during the steps.',
@@ -109,17 +108,15 @@ const buildNoHistoryFinding = ({ name }: EvidenceSpec): Finding =>
       'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
   });
 
-const buildMissingBucketsFinding = ({ name }: EvidenceSpec, current: Sample | null): Finding => {
+const reportMissingBuckets = ({ name }: EvidenceSpec, current: Sample | null, report: ReportFinding): void => {
   const where = formatMetricLocation({ name });
-  if (current?.kind === 'error')
-    return createFinding('metrics-provider-unreachable', {
-      where,
-      message: `Stable's histogram could not be read: ${current.message}`,
-      advice: 'Check the load on the metrics provider, and run the release again.',
-    });
-  return createFinding('histogram-missing-buckets', {
-    where,
-    message: "Stable's histogram has no finite bucket to compare latency on.",
-    advice: 'Check that `histogram` selects the `_bucket` series.',
-  });
+  if (current?.kind === 'error') {
+    const message = `Stable's histogram could not be read: ${current.message}`;
+    const advice = 'Check the load on the metrics provider, and run the release again.';
+    report('metrics-provider-unreachable', { where, message, advice });
+  } else {
+    const message = "Stable's histogram has no finite bucket to compare latency on.";
+    const advice = 'Check that `histogram` selects the `_bucket` series.';
+    report('histogram-missing-buckets', { where, message, advice });
+  }
 };

@@ -1,6 +1,6 @@
 // Sends every write of a rollout with `dryRun=All`.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { listChangedPaths } from '../base/kube/objects/changed-paths.ts';
 import { createRolloutFencingTokens, type FencingGuard } from '../base/kube/objects/fencing-tokens.ts';
 import { buildAddOperation } from '../base/kube/objects/json-patch.ts';
@@ -81,9 +81,10 @@ export const buildPlannedWrites = ({
   }
   const writes: WriteRequest[] = [];
   const findings: Finding[] = [];
+  const report = reportTo(findings);
   for (const result of results) {
     if (result.ok) writes.push(...result.value);
-    else findings.push(createFinding('route-write-impossible', { where: 'plan', message: result.problem }));
+    else report('route-write-impossible', { where: 'plan', message: result.problem });
   }
   const claims = [...target.routes, ...workload.listFencedObjects(target)]
     .map((ref) => buildTakeOwnershipPatch(seen, ref, [guard.holder, guard.wayBack]))
@@ -137,7 +138,7 @@ const sendDryRunRequests = async (
   input: DryRunInput,
   signal: AbortSignal,
 ): Promise<{ findings: readonly Finding[]; isTransient: boolean }> => {
-  const { requests, findings } = buildPlannedWrites(input);
+  const { requests, findings: planFindings } = buildPlannedWrites(input);
   const pod = input.workload.samplePod(input.seen, input.plan.target);
   // Pre-flight may already have dry-run a sample canary pod, to see what admission control changes in it. If the pod
   // was admitted then, it is not sent again.
@@ -149,7 +150,7 @@ const sendDryRunRequests = async (
   const responses = await Promise.all(
     sentRequests.map((request) => input.cluster.send(request, { dryRun: true, signal })),
   );
-  const refusals: Finding[] = [];
+  const findings = [...planFindings];
   for (const [index, response] of responses.entries()) {
     const request = sentRequests[index];
     if (request === undefined || response.kind === 'ok' || isWatchdogNameConflict(request, response)) continue;
@@ -157,16 +158,14 @@ const sendDryRunRequests = async (
     const finding = toApiErrorFinding(response, where, input.cluster.server);
     const didOnlySomeFail = response.kind === 'unreachable' && responses.some(({ kind }) => kind === 'ok');
     const webhookAdvice = `The API server answered other writes. Check that the admission webhooks for ${request.ref.plural} respond.`;
-    refusals.push(didOnlySomeFail ? { ...finding, advice: webhookAdvice } : finding);
+    findings.push(didOnlySomeFail ? { ...finding, advice: webhookAdvice } : finding);
   }
   const isTransient = responses.some(
     ({ kind }) => kind === 'conflict' || kind === 'unreachable' || kind === 'throttled',
   );
-  const rewrites = [
-    ...checkAdmissionRewritesTemplate(input, requests, responses),
-    ...checkAdmissionRewritesRoute(input, sentRequests, responses),
-  ];
-  return { findings: [...findings, ...refusals, ...rewrites], isTransient };
+  checkAdmissionRewritesTemplate(input, requests, responses, reportTo(findings));
+  checkAdmissionRewritesRoute(input, sentRequests, responses, reportTo(findings));
+  return { findings, isTransient };
 };
 
 /**
@@ -196,7 +195,8 @@ const checkAdmissionRewritesTemplate = (
   { seen, plan, workload, guard }: DryRunInput,
   requests: readonly WriteRequest[],
   responses: readonly CallResult<KubeObject>[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   // If the canary itself becomes stable, as a Knative revision does, the canary's template is checked instead.
   const stage: WorkloadStage = getWorkloadKind(plan.target).updatesStable
     ? { kind: 'update-stable' }
@@ -205,20 +205,18 @@ const checkAdmissionRewritesTemplate = (
   const [request] = update.ok ? update.value : [];
   const response =
     responses[requests.findIndex((candidate) => toCanonicalJson(candidate) === toCanonicalJson(request))];
-  if (request === undefined || response?.kind !== 'ok') return [];
+  if (request === undefined || response?.kind !== 'ok') return;
   const cacheAfterWrite = mergeCaches(seen, {
     objects: new Map([[toCacheKey(request.ref), response.value]]),
     lists: new Map(),
   });
   const remainingWrites = workload.planStage(cacheAfterWrite, plan.target, stage, guard);
-  if (!remainingWrites.ok || remainingWrites.value.length === 0) return [];
-  return [
-    createFinding('admission-rewrites-template', {
-      where: formatObjectRef(request.ref),
-      message: `The API server modifies the pod template that promotion would write to ${formatObjectRef(request.ref)}.`,
-      advice: 'An admission webhook rewrites images or pod templates. Release the rewritten image or template instead.',
-    }),
-  ];
+  if (!remainingWrites.ok || remainingWrites.value.length === 0) return;
+  report('admission-rewrites-template', {
+    where: formatObjectRef(request.ref),
+    message: `The API server modifies the pod template that promotion would write to ${formatObjectRef(request.ref)}.`,
+    advice: 'An admission webhook rewrites images or pod templates. Release the rewritten image or template instead.',
+  });
 };
 
 /**
@@ -229,7 +227,8 @@ const checkAdmissionRewritesRoute = (
   { seen, plan, router }: DryRunInput,
   sentRequests: readonly WriteRequest[],
   responses: readonly CallResult<KubeObject>[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const createdKeys = listRouterCreatedRefs(plan.target).map(toCacheKey);
   const createdObjects = new Map<string, KubeObject>();
   for (const [index, { verb, ref }] of sentRequests.entries()) {
@@ -237,18 +236,16 @@ const checkAdmissionRewritesRoute = (
     const isCreated = verb === 'create' && createdKeys.includes(toCacheKey(ref)) && response?.kind === 'ok';
     if (isCreated) createdObjects.set(toCacheKey(ref), response.value);
   }
-  if (createdObjects.size === 0) return [];
+  if (createdObjects.size === 0) return;
   const cacheAfterWrite = mergeCaches(seen, { objects: createdObjects, lists: new Map() });
   const currentTraffic = router.readTraffic(cacheAfterWrite, plan.target, plan.original);
-  if (currentTraffic.ok) return [];
-  return [
-    createFinding('admission-rewrites-route', {
-      where: plan.target.routes.map(formatObjectRef).join(', '),
-      message: `The API server modifies the canary's part of the route: ${currentTraffic.problem}`,
-      advice:
-        'A cluster default or an admission webhook causes this. If the same controller serves both, add the same values to your own route object.',
-    }),
-  ];
+  if (currentTraffic.ok) return;
+  report('admission-rewrites-route', {
+    where: plan.target.routes.map(formatObjectRef).join(', '),
+    message: `The API server modifies the canary's part of the route: ${currentTraffic.problem}`,
+    advice:
+      'A cluster default or an admission webhook causes this. If the same controller serves both, add the same values to your own route object.',
+  });
 };
 
 /**

@@ -1,5 +1,5 @@
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
-import { createFinding, type Finding, hasErrors } from '../base/findings/finding.ts';
+import { type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { asBuiltInKind, type PodTemplate } from '../base/kube/objects/built-in.ts';
 import { truncateNameWithHash } from '../base/kube/objects/fencing-tokens.ts';
 import { getImageRepository } from '../base/kube/objects/image-name.ts';
@@ -8,6 +8,7 @@ import { formatRolesPerNamespace } from '../base/kube/objects/rbac.ts';
 import type { FirstRelease, ReleaseSubject } from '../base/model/outcome.ts';
 import { asRecord } from '../base/util/shape.ts';
 import type { Json } from '../base/util/units.ts';
+import { ok, problem, type Result } from '../base/util/units.ts';
 import type { PreparedFirstRelease } from '../core/rollout/reconciler/first-release.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import { checkPodTemplate, type TemplateCheckInput, withManifestLocationAdvice } from './validate-references.ts';
@@ -24,14 +25,12 @@ export const checkFirstRelease = async (
   const template = version.kind === 'manifest' ? version.template : null;
   if (template === null || hasErrors(firstRelease.findings))
     return { kind: 'rejected', findings: firstRelease.findings };
-  const findings = [
-    ...firstRelease.findings,
-    ...downgradeAllowedErrors(await checkAppAlreadyRunning(input, firstRelease.request.deployment, template), allow),
-    ...(await checkPodTemplate(input, template)),
-    ...(await dryRunPodOfNewDeployment(input, firstRelease, template)).map((podFinding) =>
-      withManifestLocationAdvice(podFinding, input.spec.manifest),
-    ),
-  ];
+  const appFindings: Finding[] = [];
+  await checkAppAlreadyRunning(input, firstRelease.request.deployment, template, reportTo(appFindings));
+  const findings = [...firstRelease.findings, ...downgradeAllowedErrors(appFindings, allow)];
+  await checkPodTemplate(input, template, reportTo(findings));
+  const dryRun = await dryRunPodOfNewDeployment(input, firstRelease.request.deployment, template);
+  if (!dryRun.ok) findings.push(withManifestLocationAdvice(dryRun.problem, input.spec.manifest));
   return hasErrors(findings) ? { kind: 'rejected', findings } : { ...firstRelease, kind: 'first', findings };
 };
 
@@ -41,10 +40,10 @@ export const checkFirstRelease = async (
  */
 const dryRunPodOfNewDeployment = async (
   { cluster, namespace, signal }: TemplateCheckInput,
-  { request }: Omit<PreparedFirstRelease, 'kind'>,
+  deployment: string,
   template: Json,
-): Promise<readonly Finding[]> => {
-  const name = truncateNameWithHash(`${request.deployment}-sample`, MAX_POD_NAME_LENGTH);
+): Promise<Result<null, Finding>> => {
+  const name = truncateNameWithHash(`${deployment}-sample`, MAX_POD_NAME_LENGTH);
   const { metadata, spec } = asRecord(template);
   const ref = createObjectRef(POD, namespace, name);
   const body = {
@@ -57,7 +56,7 @@ const dryRunPodOfNewDeployment = async (
     { verb: 'create', ref, contentType: 'application/json', body },
     { dryRun: true, signal },
   );
-  return response.kind === 'ok' ? [] : [toApiErrorFinding(response, formatObjectRef(ref), cluster.server)];
+  return response.kind === 'ok' ? ok(null) : problem(toApiErrorFinding(response, formatObjectRef(ref), cluster.server));
 };
 
 /** Builds the outcome of `command: plan` for a first release, which writes nothing. */
@@ -102,22 +101,24 @@ const checkAppAlreadyRunning = async (
   { cluster, namespace, signal }: TemplateCheckInput,
   deployment: string,
   template: unknown,
-): Promise<readonly Finding[]> => {
+  report: ReportFinding,
+): Promise<void> => {
   // The dry run has already validated the pod template, so the cast is safe.
   const appRepository = getAppImageRepository(template as PodTemplate);
   const response = await cluster.list(createListRef(DEPLOYMENT, namespace), signal);
   const names = (response.kind === 'ok' ? response.value : [])
     .filter((object) => getAppImageRepository(asBuiltInKind('Deployment', object).spec?.template) === appRepository)
     .map(({ metadata }) => metadata.name);
-  if (names.length === 0) return [];
+  if (names.length === 0) return;
   const hasHelmDefaultName =
     HELM_DEFAULT_RELEASE_NAME.test(deployment) && !names.some((name) => HELM_DEFAULT_RELEASE_NAME.test(name));
   const message = `Deployment ${deployment} is new, but the same app already runs as ${names.slice(0, MAX_NAMED_DEPLOYMENTS).join(', ')}, which this release does not update.`;
   if (hasHelmDefaultName) {
     const advice =
       "`release-name` is Helm's default release name. Render the chart with `helm template RELEASE CHART`.";
-    return [createFinding('helm-release-name', { where: 'manifest', message, advice, allow: 'release-name' })];
+    report('helm-release-name', { where: 'manifest', message, advice, allow: 'release-name' });
+  } else {
+    const advice = 'To update the existing Deployment, use its name in the manifest.';
+    report('app-already-running', { where: 'manifest', message, advice });
   }
-  const advice = 'To update the existing Deployment, use its name in the manifest.';
-  return [createFinding('app-already-running', { where: 'manifest', message, advice })];
 };

@@ -1,7 +1,7 @@
 // Validates the Jobs in `checks`.
 
 import { withoutAllowedWarnings } from '../base/findings/allow.ts';
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
 import { buildCheckJobCreateRequest } from '../base/kube/objects/check-job.ts';
 import {
@@ -60,29 +60,24 @@ const validateCheckJob = async (
   const values = buildJobPlaceholderValues(preflight.plan, -1);
   const creation = buildCheckJobCreateRequest(job, { target, step: -1, values, stateUid: null });
   const findings: Finding[] = [];
+  const report = reportTo(findings);
   for (const name of ['service', 'preview', 'image'] as const) {
     if (values[name] !== '' || !JSON.stringify(job.manifest).includes(`{{${name}}}`)) continue;
     const message = `\`{{${name}}}\` has no value in this release.`;
-    findings.push(
-      createFinding('check-job-placeholder', { where: job.file, message, advice: EMPTY_PLACEHOLDER_ADVICE[name] }),
-    );
+    report('check-job-placeholder', { where: job.file, message, advice: EMPTY_PLACEHOLDER_ADVICE[name] });
   }
   const { namespace = target.namespace } = asRecord(asRecord(job.manifest)['metadata']);
   if (namespace !== target.namespace && namespace !== '{{namespace}}') {
     const message = `The Job specifies a different namespace, but it would run in ${target.namespace}.`;
-    findings.push(
-      createFinding('check-job-namespace', { where: job.file, message, advice: 'Remove `metadata.namespace`.' }),
-    );
+    report('check-job-namespace', { where: job.file, message, advice: 'Remove `metadata.namespace`.' });
   }
   const podLabels = asRecord(asRecord(getJobPodTemplate(creation)['metadata'])['labels']);
   const selector = findMatchingAppSelector(preflight, podLabels);
   if (selector !== null) {
     const message = `The Job's pods match the app's selector ${selector}, so user traffic could reach the test.`;
-    findings.push(
-      createFinding('check-job-labels', { where: job.file, message, advice: "Change the labels of the Job's pods." }),
-    );
+    report('check-job-labels', { where: job.file, message, advice: "Change the labels of the Job's pods." });
   }
-  findings.push(...(await dryRunCheckJob(input, job, creation)));
+  await dryRunCheckJob(input, job, creation, report);
   return findings;
 };
 
@@ -114,10 +109,14 @@ const dryRunCheckJob = async (
   { cluster, cancelled }: JobCheckInput,
   { file }: JobCheck,
   creation: WriteRequest,
-): Promise<readonly Finding[]> => {
+  report: ReportFinding,
+): Promise<void> => {
   const options = { dryRun: true, signal: cancelled };
   const jobResponse = await cluster.send(creation, options);
-  if (jobResponse.kind !== 'ok') return [toApiErrorFinding(jobResponse, file, cluster.server)];
+  if (jobResponse.kind !== 'ok') {
+    const jobFinding = toApiErrorFinding(jobResponse, file, cluster.server);
+    return report(jobFinding.rule, jobFinding);
+  }
   const { namespace, name } = creation.ref;
   const { metadata, spec } = getJobPodTemplate(creation);
   const body = JSON.stringify({
@@ -132,7 +131,7 @@ const dryRunCheckJob = async (
   );
   // A rejection of the Job's sample pod is reported only if it comes from Kubernetes' built-in admission. A webhook may
   // reject the sample just because no Job owns it, and still admit the real pod.
-  if (podResponse.kind !== 'forbidden' || !podResponse.message.startsWith('pods "')) return [];
+  if (podResponse.kind !== 'forbidden' || !podResponse.message.startsWith('pods "')) return;
   const podFinding = toApiErrorFinding(podResponse, file, cluster.server);
-  return podFinding.code === 'refused-by-cluster' ? [podFinding] : [];
+  if (podFinding.code === 'refused-by-cluster') report(podFinding.rule, podFinding);
 };

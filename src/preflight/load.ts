@@ -1,7 +1,6 @@
 // Plans the requests in the `load` input, and tries them on stable.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
-import { withRollbackRisk } from '../base/findings/rollback-risk.ts';
+import type { ReportFinding } from '../base/findings/finding.ts';
 import { isReadyConditionTrue } from '../base/kube/objects/conditions.ts';
 import type { ObjectCache, Permission } from '../base/kube/objects/objects.ts';
 import {
@@ -124,44 +123,44 @@ const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
  * Warns about `load` requests that stable redirects. Requests with `status` are skipped, because they either expect the
  * redirect or fail on it.
  */
-const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoad): readonly Finding[] => {
+const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoad, report: ReportFinding): void => {
   const redirects: string[] = [];
   for (const { request, response } of trials) {
     if (request.status === null && response.kind === 'response' && REDIRECT_STATUSES.includes(response.status))
       redirects.push(`${formatLoadRequest(request)}: status ${response.status}`);
   }
-  if (redirects.length === 0) return [];
+  if (redirects.length === 0) return;
   const message = `Stable answers requests in \`load\` with a redirect: ${redirects.join('; ')}. Redirects count as successes and are not followed, so the page behind them is not tested.`;
   const authAdvice = hasUrl ? '' : ' The API server does not forward `Authorization`, so use a cookie or `load-url`.';
   const advice = `Request the redirect's target, or pass credentials in \`load-headers\`.${authAdvice} If the redirect is what you test, set \`status\`.`;
-  return [createFinding('load-redirected', { where: 'load', message, advice })];
+  report('load-redirected', { where: 'load', message, advice });
 };
 
 export const checkLoadRequests = async (
   input: LoadCheckInput,
   { target, load, abilities }: Plan,
   cache: ObjectCache,
-): Promise<readonly Finding[]> => {
-  if (input.spec.load === undefined) return [];
+  report: ReportFinding,
+): Promise<void> => {
+  if (input.spec.load === undefined) return;
   if (load === undefined) {
     const message = 'A request has no port. There is no Service, and the containers do not declare a port.';
-    return [createFinding('load-no-port', { where: 'load', message, advice: 'Set `port` next to `path`.' })];
+    return report('load-no-port', { where: 'load', message, advice: 'Set `port` next to `path`.' });
   }
-  const findings: Finding[] = [];
   const trials = await sendTrialRequestsToStable(input, target, load, cache);
   const failures = trials.map(describeFailedTrialRequest).filter((failure) => failure !== null);
   if (failures.length > 0) {
     const message = `Requests in \`load\` fail on stable: ${failures.join('; ')}.`;
     const advice =
       'Ignore this if only the new version is expected to answer. Otherwise fix the request. If the API server cannot reach the pods, set `load-url`.';
-    findings.push(withRollbackRisk(createFinding('load-fails-on-stable', { where: 'load', message, advice }), 'check'));
+    const rollbackRisk = { cause: 'check', isCertain: false } as const;
+    report('load-fails-on-stable', { where: 'load', message, advice, rollbackRisk });
   }
-  findings.push(...checkLoadRedirects(trials, load));
+  checkLoadRedirects(trials, load, report);
   if (abilities.unit === 'pods' && target.service !== null) {
     const message =
       'Traffic is split by pod count, so a canary pod gets users as soon as it is ready. `load` analyses it from then on, not before.';
     const advice = 'To analyse the canary before its first user, use a route that splits requests.';
-    findings.push(createFinding('load-after-first-user', { where: 'load', message, advice }));
+    report('load-after-first-user', { where: 'load', message, advice });
   }
-  return findings;
 };

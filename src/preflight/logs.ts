@@ -1,5 +1,5 @@
 // Checks that `preset: logs` will have something to compare.
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { ReportFinding } from '../base/findings/finding.ts';
 import { createObjectRef, type ObjectCache, type Permission, POD } from '../base/kube/objects/objects.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';
@@ -21,19 +21,14 @@ export const checkLogsPreset = async (
   { cluster, workload, signal }: PreflightContext,
   { judgement: { logs }, steps, target }: Plan,
   cache: ObjectCache,
-): Promise<readonly Finding[]> => {
-  if (logs === undefined) return [];
+  report: ReportFinding,
+): Promise<void> => {
+  if (logs === undefined) return;
   const overrides = logs.dryRun || logs.onNoData === 'ignore' ? ({ severity: 'warning' } as const) : {};
   if (!steps.some(canCompareLogsAtWeight)) {
     const message = 'No step has a weight between 0% and 100%, so the logs of canary and stable cannot be compared.';
-    return [
-      createFinding('logs-no-split', {
-        where: WHERE,
-        message,
-        advice: 'Add such a step, or remove `preset: logs`.',
-        ...overrides,
-      }),
-    ];
+    const advice = 'Add such a step, or remove `preset: logs`.';
+    return report('logs-no-split', { where: WHERE, message, advice, ...overrides });
   }
   const pods = workload.listPods(cache, target, 'stable').filter(isPodReadyAndStaying).slice(0, MAX_PODS_TO_TRY);
   const responses = await Promise.all(
@@ -48,9 +43,9 @@ export const checkLogsPreset = async (
   if (texts.length === 0 && failure !== undefined) {
     const message = `Stable's log cannot be read: ${failure.message}`;
     const advice = 'Check that `kubectl logs` works with the same credentials.';
-    return [createFinding('logs-unreadable', { where: WHERE, message, advice, ...overrides })];
+    report('logs-unreadable', { where: WHERE, message, advice, ...overrides });
+  } else if (texts.length > 0 && texts.every((text) => text.trim() === '')) {
+    const message = "Stable's log is empty. If the app writes its errors to a file, the analysis cannot see them.";
+    report('logs-empty', { where: WHERE, message, advice: 'Log to stdout or stderr.' });
   }
-  if (texts.length === 0 || texts.some((text) => text.trim() !== '')) return [];
-  const message = "Stable's log is empty. If the app writes its errors to a file, the analysis cannot see them.";
-  return [createFinding('logs-empty', { where: WHERE, message, advice: 'Log to stdout or stderr.' })];
 };

@@ -114,7 +114,7 @@ export const discoverWorkloadAndRoute = async (
     ? workload.resolve(readResult.cache, { ...request, bySubsets: true }).target
     : initialTarget;
   const targetWithPreview =
-    resolvedTarget && applyPreviewMirrorAndStickyInputs(resolvedTarget, spec, router, input.routers).target;
+    resolvedTarget && applyPreviewMirrorAndStickyInputs(resolvedTarget, spec, router, input.routers, () => {});
   return {
     target: targetWithPreview && withChosenRoutes(targetWithPreview, route.value),
     chosen: route.value,

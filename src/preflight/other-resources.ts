@@ -1,6 +1,6 @@
 // Warns about objects in a manifest that are not released.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { getManifestPodTemplate } from '../base/kube/objects/manifest.ts';
 import { createObjectRef } from '../base/kube/objects/objects.ts';
 import { listRequiredConfigReferences } from '../base/kube/objects/references.ts';
@@ -25,7 +25,8 @@ export const checkUnreleasedManifestObjects = async (
   namespace: string,
   manifest: Manifest,
   signal: AbortSignal,
-): Promise<readonly Finding[]> => {
+  report: ReportFinding,
+): Promise<void> => {
   const { file, others } = manifest;
   const comparisons = await Promise.all(
     others.map((object, index) =>
@@ -37,13 +38,9 @@ export const checkUnreleasedManifestObjects = async (
     ({ object, outcome }) =>
       outcome === 'differs' && podReferences.some(({ kind, name }) => kind === object.kind && name === object.name),
   );
-  return [
-    ...buildStaleConfigFindings(file, staleConfigs),
-    ...buildUnreleasedObjectFindings(
-      file,
-      comparisons.filter((comparison) => !staleConfigs.includes(comparison)),
-    ),
-  ];
+  const otherComparisons = comparisons.filter((comparison) => !staleConfigs.includes(comparison));
+  reportStaleConfigs(file, staleConfigs, report);
+  reportUnreleasedObjects(file, otherComparisons, report);
 };
 
 /**
@@ -51,31 +48,33 @@ export const checkUnreleasedManifestObjects = async (
  * input releases only the pod template. A changed checksum in that template starts a release, but the new pods still
  * read the old configuration.
  */
-const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectComparison[]): readonly Finding[] => {
-  if (staleConfigs.length === 0) return [];
+const reportStaleConfigs = (file: string, staleConfigs: readonly ObjectComparison[], report: ReportFinding): void => {
+  if (staleConfigs.length === 0) return;
   const message = `${formatTruncatedList(staleConfigs.map(formatManifestObjectWithLine))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`;
   const advice =
     'Use `apply` instead of `manifest`, which gives the canary its own copy of the new content (docs/guides/apply.md).';
-  return [createFinding('manifest-stale-config', { where: file, message, advice })];
+  report('manifest-stale-config', { where: file, message, advice });
 };
 
-const buildUnreleasedObjectFindings = (file: string, comparisons: readonly ObjectComparison[]): readonly Finding[] => {
+const reportUnreleasedObjects = (
+  file: string,
+  comparisons: readonly ObjectComparison[],
+  report: ReportFinding,
+): void => {
   const listNamesByOutcome = (...outcomes: readonly ObjectComparison['outcome'][]): readonly string[] =>
     comparisons.filter(({ outcome }) => outcomes.includes(outcome)).map(formatManifestObjectWithLine);
   const changedNames = listNamesByOutcome('differs', 'missing');
   const uncomparedNames = listNamesByOutcome('unknown');
-  if (changedNames.length + uncomparedNames.length === 0) return [];
+  if (changedNames.length + uncomparedNames.length === 0) return;
   const parts: string[] = [];
   if (changedNames.length > 0)
     parts.push(`Different from the cluster and not applied: ${formatTruncatedList(changedNames)}.`);
   if (uncomparedNames.length > 0) parts.push(`Not compared: ${formatTruncatedList(uncomparedNames)}.`);
-  return [
-    createFinding(changedNames.length > 0 ? 'manifest-unreleased-objects' : 'manifest-uncompared-objects', {
-      where: file,
-      message: `Only the Deployment in ${file} is released. ${parts.join(' ')}`,
-      advice: 'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).',
-    }),
-  ];
+  report(changedNames.length > 0 ? 'manifest-unreleased-objects' : 'manifest-uncompared-objects', {
+    where: file,
+    message: `Only the Deployment in ${file} is released. ${parts.join(' ')}`,
+    advice: 'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).',
+  });
 };
 
 /**
@@ -89,7 +88,8 @@ export const checkChangedManifestObjects = async (
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
   if (manifest === null) return [];
-  const findings = await checkUnreleasedManifestObjects(cluster, namespace, manifest, signal);
+  const findings: Finding[] = [];
+  await checkUnreleasedManifestObjects(cluster, namespace, manifest, signal, reportTo(findings));
   return findings.filter(({ rule }) => rule !== 'manifest-uncompared-objects');
 };
 

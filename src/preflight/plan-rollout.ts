@@ -1,6 +1,6 @@
 // Gathers the cluster state and metrics that the rollout plan is built from.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { createFinding, type Finding, reportTo } from '../base/findings/finding.ts';
 import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
 import { recordFieldOwners } from '../base/kube/objects/field-owners.ts';
 import { parseLastReleaseAnnotation } from '../base/kube/objects/last-release.ts';
@@ -21,7 +21,8 @@ import type { Target } from '../base/model/target.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { Workload } from '../base/ports/workload.ts';
 import { asRecord } from '../base/util/shape.ts';
-import { buildRolloutPlan } from '../core/rollout/machine/make-plan.ts';
+import { problem, type Result } from '../base/util/units.ts';
+import { buildRolloutPlan, type PlanWithFindings } from '../core/rollout/machine/make-plan.ts';
 import { listBorrowedObjects } from '../core/rollout/reconciler/give-back-fields.ts';
 import { listObjectsToPoll } from '../core/rollout/reconciler/observe.ts';
 import { isRouteOrAutoscalerInHelmChart } from './chart.ts';
@@ -52,16 +53,18 @@ export const planRollout = async (
   target: Target,
   cache: ObjectCache,
 ): Promise<RolloutPlanning> => {
-  const [metrics, granularity, cacheWithSamplePod] = await Promise.all([
+  const findings: Finding[] = [];
+  const [metrics, abilities, cacheWithSamplePod] = await Promise.all([
     validateMetrics({ ...input, dataPlanes: router.dataPlanes }, target, cache),
-    resolveWeightGranularity(input, router, target, cache),
+    resolveWeightGranularity(input, router, target, cache, reportTo(findings)),
     addDryRunCanaryPodToCache(input, target, cache),
   ]);
-  const routerWithGranularity = { ...router, abilities: granularity.abilities };
-  const { plan, findings } = buildPlanFromCache(input, target, routerWithGranularity, cache, metrics);
+  const planResult = buildPlanFromCache(input, target, { ...router, abilities }, cache, metrics);
+  if (planResult.ok) findings.push(...planResult.value.findings);
+  else findings.push(planResult.problem);
   return {
-    plan: plan && (await withConfigChanges(input, plan, cache)),
-    findings: [...granularity.findings, ...findings],
+    plan: planResult.ok ? await withConfigChanges(input, planResult.value.plan, cache) : null,
+    findings,
     metrics,
     cacheWithSamplePod,
   };
@@ -75,34 +78,25 @@ const withConfigChanges = async (input: PreflightContext, plan: Plan, cache: Obj
   return { ...plan, configChanges: await findConfigChanges(input, stableTemplate, asRecord(template)) };
 };
 
-/**
- * Builds the rollout plan from the discovered objects. If no plan can be made, `plan` is null and the findings explain
- * why.
- */
+/** Builds the rollout plan from the discovered objects, or returns the finding that explains why none can be made. */
 const buildPlanFromCache = (
   { spec, run, workload }: { readonly spec: Spec; readonly run: RunInfo; readonly workload: Workload },
   target: Target,
   router: TrafficRouter,
   cache: ObjectCache,
   { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: MetricsCheckResult,
-): { readonly plan: Plan | null; readonly findings: readonly Finding[] } => {
+): Result<PlanWithFindings, Finding> => {
   const { stable } = workload.observe(cache, target);
-  if (stable === null)
-    return {
-      plan: null,
-      findings: [
-        createFinding('stable-deleted', {
-          where: target.deployment,
-          message: 'The Deployment was deleted during the pre-flight checks.',
-        }),
-      ],
-    };
+  if (stable === null) {
+    const message = 'The Deployment was deleted during the pre-flight checks.';
+    return problem(createFinding('stable-deleted', { where: target.deployment, message }));
+  }
   const lightReads = listObjectsToPoll(
     { router, workload, guard: createRolloutFencingTokens(target.namespace, target.deployment, DRY_RUN_TOKEN, '') },
     { target },
     'light',
   );
-  const planResult = buildRolloutPlan(spec, {
+  return buildRolloutPlan(spec, {
     target,
     run,
     abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
@@ -137,7 +131,6 @@ const buildPlanFromCache = (
       getCachedObject(cache, workload.getStableRef(target.namespace, target.deployment)),
     ).profile,
   });
-  return planResult.ok ? planResult.value : { plan: null, findings: [planResult.problem] };
 };
 
 const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {

@@ -1,5 +1,5 @@
 import { checkUnusedAllowEntries, downgradeAllowedErrors, withoutAllowedWarnings } from '../base/findings/allow.ts';
-import { type Finding, hasErrors } from '../base/findings/finding.ts';
+import { type Finding, hasErrors, reportTo } from '../base/findings/finding.ts';
 import type { ObjectCache, Permission } from '../base/kube/objects/objects.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
@@ -112,6 +112,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const { router } = selection;
   const input = { ...initialInput, spec };
   const findings = [...routing.value.findings];
+  const report = reportTo(findings);
 
   // 5. Read the routes and the workload's objects, and check that the router can split these routes.
   const routedTarget = { ...routing.value.target, ...(spec.group && { group: spec.group }) };
@@ -135,19 +136,22 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   findings.push(...checkUnusedAllowEntries(findings, allow), ...metrics.findings);
 
   // 7. Check what the rollout relies on: ConfigMaps and Secrets, credentials, and the requests in `checks` and `load`.
-  if (target.template !== null) findings.push(...(await checkPodTemplate(input, target.template)));
+  if (target.template !== null) await checkPodTemplate(input, target.template, report);
   if (plan === null) return reject(findings);
-  findings.push(...checkClusterCredentialsExpiry(cluster.credentialsExpireAt(), input.now, plan));
-  findings.push(...checkMetricsCredentialsExpiry(input, plan, metrics.counterIntervalMs !== null));
-  findings.push(...(await runSmokeTestsOnStable(input, plan, cache)));
-  findings.push(...(await checkLoadRequests(input, plan, cache)));
-  findings.push(...(await checkLogsPreset(input, plan, cache)));
+  checkClusterCredentialsExpiry(cluster.credentialsExpireAt(), input.now, plan, report);
+  checkMetricsCredentialsExpiry(input, plan, metrics.counterIntervalMs !== null, report);
+  await runSmokeTestsOnStable(input, plan, cache, report);
+  await checkLoadRequests(input, plan, cache, report);
+  await checkLogsPreset(input, plan, cache, report);
   if (!canDryRun) return reject(findings);
 
   // 8. Dry-run every write. Then add the remaining notices, which matter only if the release has not been rejected.
   findings.push(...(await checkWritesAreAdmitted(input, router, plan, cacheWithSamplePod)));
-  findings.push(...checkMetricsConfigured(spec));
-  if (spec.command === 'plan') findings.push(...checkSuspectImageNames(spec), ...input.sourceNotices);
+  checkMetricsConfigured(spec, report);
+  if (spec.command === 'plan') {
+    checkSuspectImageNames(spec, report);
+    findings.push(...input.sourceNotices);
+  }
   if (hasErrors(findings)) return reject(findings);
 
   const bypassPaths = ruleFindings.flatMap((finding) => finding.beside ?? []).slice(0, MAX_BYPASS_PATHS);

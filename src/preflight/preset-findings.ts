@@ -1,5 +1,4 @@
-import type { RuleId } from '../base/findings/catalog/index.ts';
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { createFinding, type Finding, type ReportFinding } from '../base/findings/finding.ts';
 import { toSentence } from '../base/findings/sentence.ts';
 import type { LatencySpec, MetricSpec, PresetSpec } from '../base/model/metric-spec.ts';
 import type { MetricsGap } from '../base/ports/data-plane.ts';
@@ -24,15 +23,9 @@ export interface PresetResolution extends ResolvedPresets {
   readonly prefersAppMetrics?: boolean;
 }
 
-const rejectPreset = (
-  rule: RuleId,
-  spec: PresetSpec,
-  message: string,
-  advice: string | null,
-  options: Pick<Finding, 'passes'> = {},
-): PresetResolution => ({
+const rejectPreset = (finding: Finding): PresetResolution => ({
   metrics: [],
-  findings: [createFinding(rule, { where: formatMetricLocation(spec), message, advice, ...options })],
+  findings: [finding],
   isUnreachable: false,
 });
 
@@ -63,26 +56,18 @@ export const getSelectorMetricName = (selector: string): string =>
 
 export type PresetSummary = Pick<Preset, 'name' | 'advice'>;
 
-export const buildPresetSelectedFinding = (
-  spec: PresetSpec,
-  { name }: PresetSummary,
-  { requests }: PresetVariant,
-): Finding =>
-  createFinding('preset-auto-selected', {
-    where: formatMetricLocation(spec),
-    message: `\`preset: auto\` found \`${getSelectorMetricName(requests)}\` and selected the \`${name}\` preset.`,
-    advice: `Set \`preset: ${name}\` to pin it.`,
-  });
+export const describeSelectedPreset = ({ name }: PresetSummary, { requests }: PresetVariant) => ({
+  message: `\`preset: auto\` found \`${getSelectorMetricName(requests)}\` and selected the \`${name}\` preset.`,
+  advice: `Set \`preset: ${name}\` to pin it.`,
+});
 
 const formatMetricsInputSnippet = ({ requests, failures }: PresetVariant): string =>
   `metrics: |\n  - name: errors\n    requests: ${requests}\n    failures: ${failures}`;
 
-export const buildAppCounterSelectedFinding = (spec: PresetSpec, variant: PresetVariant): Finding =>
-  createFinding('preset-auto-selected', {
-    where: formatMetricLocation(spec),
-    message: `\`preset: auto\` selected \`${getSelectorMetricName(variant.requests)}\`, which counts stable's requests by status code.`,
-    advice: `To pin the error rate to this counter, set:\n${formatMetricsInputSnippet(variant)}`,
-  });
+export const describeSelectedAppCounter = (variant: PresetVariant) => ({
+  message: `\`preset: auto\` selected \`${getSelectorMetricName(variant.requests)}\`, which counts stable's requests by status code.`,
+  advice: `To pin the error rate to this counter, set:\n${formatMetricsInputSnippet(variant)}`,
+});
 
 const MAX_NAMED_COUNTERS = 5;
 
@@ -99,54 +84,51 @@ export const rejectAmbiguousCounters = (
   const names = formatCodeList(
     counters.slice(0, MAX_NAMED_COUNTERS).map(({ requests }) => getSelectorMetricName(requests)),
   );
+  const where = formatMetricLocation(spec);
   const message = `Stable's pods expose counters with a status label (${names}), but \`preset: auto\` cannot determine whether they count incoming or outgoing requests.`;
-  return rejectPreset(
-    'preset-ambiguous-counter',
-    spec,
-    message,
-    `Specify the counter for incoming requests:\n${formatMetricsInputSnippet(first)}`,
-    MAY_BE_TRANSIENT,
-  );
+  const advice = `Specify the counter for incoming requests:\n${formatMetricsInputSnippet(first)}`;
+  return rejectPreset(createFinding('preset-ambiguous-counter', { where, message, advice, ...MAY_BE_TRANSIENT }));
 };
 
-export const buildPresetCoversOneProtocolFinding = (
+export const reportOneProtocol = (
   spec: PresetSpec,
   { name }: PresetSummary,
   calls: 'http' | 'grpc',
-): Finding =>
-  createFinding('preset-one-protocol', {
+  report: ReportFinding,
+): void =>
+  report('preset-one-protocol', {
     where: formatMetricLocation(spec),
     message: `The \`${name}\` preset analyses only the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} on these routes.`,
     advice: `Add a separate metric for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}.`,
   });
 
-export const buildNoLatencyHistogramFinding = (
+export const reportNoLatencyHistogram = (
   spec: PresetSpec,
   { name, advice }: PresetSummary,
   { histogram }: PresetVariant,
-): Finding => {
+  report: ReportFinding,
+): void => {
   const reason =
     histogram === null
       ? 'no histogram or summary of request durations was found'
       : `stable has no histogram or summary named \`${getSelectorMetricName(histogram).replace(/_bucket$/, '')}\``;
   const message = `The \`${name}\` preset analyses error rate but not latency: ${reason}`;
   const where = formatMetricLocation(spec);
-  if (spec.bound === null)
-    return createFinding('preset-no-latency', { where, message: `${message}.`, advice, severity: 'warning' });
-  return createFinding('preset-no-latency', {
-    where,
-    message: `${message}. \`bound\` requires a latency histogram.`,
-    advice,
-  });
+  if (spec.bound === null) report('preset-no-latency', { where, message: `${message}.`, advice, severity: 'warning' });
+  else report('preset-no-latency', { where, message: `${message}. \`bound\` requires a latency histogram.`, advice });
 };
 
-export const buildBoundNeedsBucketsFinding = (spec: PresetSpec, { histogram, form }: LatencySpec): Finding => {
+export const reportBoundNeedsBuckets = (
+  spec: PresetSpec,
+  { histogram, form }: LatencySpec,
+  report: ReportFinding,
+): void => {
   const name = getSelectorMetricName(histogram).replace(/_count$/, '');
   const [state, remedy] =
     form === 'native'
       ? ['is a native histogram', 'make Prometheus keep the classic buckets too (`always_scrape_classic_histograms`)']
       : ['has only `_sum` and `_count`', 'export a histogram with a bucket at that bound'];
-  return createFinding('preset-no-latency', {
+  report('preset-no-latency', {
     where: formatMetricLocation(spec),
     message: `\`bound\` needs classic histogram buckets, but stable's \`${name}\` ${state}.`,
     advice: `Remove \`bound\` to compare mean latency, or ${remedy}.`,
@@ -164,42 +146,31 @@ export const rejectUnusablePreset = (
   presets: readonly Preset[],
   miss: PresetMiss | null,
 ): PresetResolution => {
+  const where = formatMetricLocation(spec);
   if (miss === null) {
     const presetNames = [AUTO_PRESET, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
-    return rejectPreset(
-      'preset-unknown',
-      spec,
-      `Unknown preset \`${spec.preset}\`. Available presets: ${presetNames}`,
-      null,
-    );
+    const message = `Unknown preset \`${spec.preset}\`. Available presets: ${presetNames}`;
+    return rejectPreset(createFinding('preset-unknown', { where, message }));
   }
   const { preset } = miss;
   if (miss.kind === 'blended') {
     const message = `The \`${preset.name}\` preset cannot distinguish canary from stable here: ${miss.why}.`;
-    return rejectPreset('preset-cannot-separate', spec, message, getAdviceForPresetMixingVersions(preset));
+    const advice = getAdviceForPresetMixingVersions(preset);
+    return rejectPreset(createFinding('preset-cannot-separate', { where, message, advice }));
   }
   const [noStatusReason] = miss.noStatusReasons;
   if (noStatusReason !== undefined) {
     const message = `The metrics provider has request counts for the \`${preset.name}\` preset, but no usable status: ${noStatusReason}.`;
-    return rejectPreset('preset-no-status', spec, message, 'Define a metric with your own `requests` and `failures`.');
+    const advice = 'Define a metric with your own `requests` and `failures`.';
+    return rejectPreset(createFinding('preset-no-status', { where, message, advice }));
   }
   const message = `The metrics provider has no series of stable for the \`${preset.name}\` preset. Looked for ${formatCodeList(miss.counters)}.`;
   const gap = findGapThatHidesSeries([miss]);
-  if (gap !== undefined)
-    return rejectPreset(
-      'preset-no-data',
-      spec,
-      `${message} ${gap.message}.`,
-      `${gap.advice} ${SCRAPE_CHECK_ADVICE}`,
-      MAY_BE_TRANSIENT,
-    );
-  return rejectPreset(
-    'preset-no-data',
-    spec,
-    message,
-    `${toSentence(preset.advice)} \`preset: auto\` tries all presets.`,
-    MAY_BE_TRANSIENT,
-  );
+  const text =
+    gap === undefined
+      ? { message, advice: `${toSentence(preset.advice)} \`preset: auto\` tries all presets.` }
+      : { message: `${message} ${gap.message}.`, advice: `${gap.advice} ${SCRAPE_CHECK_ADVICE}` };
+  return rejectPreset(createFinding('preset-no-data', { where, ...text, ...MAY_BE_TRANSIENT }));
 };
 
 const getAdviceForPresetMixingVersions = ({ kind, blended, advice }: Preset): string =>
@@ -229,6 +200,7 @@ export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]
   const routerAdvice =
     gap?.advice ?? inseparableMisses.find(({ preset, why }) => why === preset.blended?.why)?.preset.advice;
   const advice = routerAdvice === undefined ? generalAdvice : `${routerAdvice} ${generalAdvice}`;
-  if (noStatusReason !== undefined) return rejectPreset('preset-no-status', spec, message, advice);
-  return rejectPreset('preset-no-data', spec, message, advice, counters.length > 0 ? MAY_BE_TRANSIENT : {});
+  const details = { where: formatMetricLocation(spec), message, advice };
+  if (noStatusReason !== undefined) return rejectPreset(createFinding('preset-no-status', details));
+  return rejectPreset(createFinding('preset-no-data', { ...details, ...(counters.length > 0 && MAY_BE_TRANSIENT) }));
 };

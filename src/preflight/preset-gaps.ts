@@ -1,6 +1,6 @@
 // Finds the limits of a router's metrics that affect this rollout, and reports those of the chosen preset.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { reportTo } from '../base/findings/finding.ts';
 import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
 import type { CountedSpec, PresetSpec } from '../base/model/metric-spec.ts';
 import { SIGNALS } from '../base/model/signals.ts';
@@ -62,7 +62,8 @@ export const withMetricsGaps = async (
   hasData: (metric: CountedSpec) => Promise<boolean>,
 ): Promise<PresetResolution> => {
   const metrics = [...resolution.metrics];
-  const findings: Finding[] = [...resolution.findings];
+  const findings = [...resolution.findings];
+  const report = reportTo(findings);
   let prefersAppMetrics = false;
   for (const gap of resolution.isUnreachable ? [] : (preset.gaps ?? [])) {
     if (gap.isHttpOnly === true && variant.calls !== 'http') continue;
@@ -76,7 +77,7 @@ export const withMetricsGaps = async (
       metrics.push(buildErrorPageMetric(spec, preset, variant, gap.errorPageStatus, target));
       message += ` The rate of ${gap.errorPageStatus}, the default page's status, is therefore compared too. A page with status 200 hides the error.`;
     }
-    findings.push(createFinding(gap.rule, { where: formatMetricLocation(spec), message, advice: gap.advice }));
+    report(gap.rule, { where: formatMetricLocation(spec), message, advice: gap.advice });
     prefersAppMetrics ||= gap.prefersAppMetrics === true;
   }
   return { ...resolution, metrics, findings, prefersAppMetrics };

@@ -1,6 +1,6 @@
 // Resolves each `preset` to the metrics that have data for stable.
 
-import { createFinding, type Finding, hasErrors } from '../base/findings/finding.ts';
+import { type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import type { ConfiguredMetric, LatencySpec, MetricSpec, PresetSpec } from '../base/model/metric-spec.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { Target } from '../base/model/target.ts';
@@ -9,11 +9,8 @@ import { ok, problem, type Result } from '../base/util/units.ts';
 import { discoverAppCounters, type SeriesBrowser } from './app-counters.ts';
 import {
   AUTO_PRESET,
-  buildAppCounterSelectedFinding,
-  buildBoundNeedsBucketsFinding,
-  buildNoLatencyHistogramFinding,
-  buildPresetCoversOneProtocolFinding,
-  buildPresetSelectedFinding,
+  describeSelectedAppCounter,
+  describeSelectedPreset,
   formatMetricLocation,
   getSelectorMetricName,
   type PresetMiss,
@@ -23,6 +20,9 @@ import {
   rejectAmbiguousCounters,
   rejectAutoPreset,
   rejectUnusablePreset,
+  reportBoundNeedsBuckets,
+  reportNoLatencyHistogram,
+  reportOneProtocol,
 } from './preset-findings.ts';
 import { withMetricsGaps } from './preset-gaps.ts';
 import { buildErrorRateMetric, buildLatencyMetric, withNativeHistogramCounts } from './preset-metrics.ts';
@@ -73,7 +73,8 @@ export const resolvePresets = async (
     findings.push(...resolution.findings);
     if (resolution.isUnreachable) break;
   }
-  return { metrics, findings: [...findings, ...checkDuplicateMetricNames(metrics)] };
+  checkDuplicateMetricNames(metrics, reportTo(findings));
+  return { metrics, findings };
 };
 
 const EXPORT_DURATIONS_ADVICE =
@@ -147,7 +148,7 @@ const resolveAutoPresetFromAppCounters = async (
   const variant = counters.find(({ countsIncomingRequests }) => countsIncomingRequests);
   if (variant === undefined) return rejectAmbiguousCounters(spec, counters);
   const preset = { name: 'http', advice: EXPORT_DURATIONS_ADVICE };
-  return buildPresetMetrics(spec, { preset, variant }, target, probe, buildAppCounterSelectedFinding(spec, variant));
+  return buildPresetMetrics(spec, { preset, variant }, target, probe, describeSelectedAppCounter(variant));
 };
 
 /**
@@ -264,7 +265,7 @@ const buildPresetMetrics = async (
   selected: SelectedPreset,
   target: Target,
   probe: MetricProbe,
-  selectionFinding: Finding = buildPresetSelectedFinding(spec, selected.preset, selected.variant),
+  selectionText = describeSelectedPreset(selected.preset, selected.variant),
 ): Promise<PresetResolution> => {
   const { preset, variant } = selected;
   // A metric without its own `name` is named after the preset.
@@ -273,14 +274,16 @@ const buildPresetMetrics = async (
   if (!latencyResult.ok) return { metrics: [], findings: [latencyResult.problem], isUnreachable: true };
   const latency = latencyResult.value;
   const findings: Finding[] = [];
-  if (spec.preset === AUTO_PRESET) findings.push(selectionFinding);
+  const report = reportTo(findings);
+  if (spec.preset === AUTO_PRESET)
+    report('preset-auto-selected', { where: formatMetricLocation(spec), ...selectionText });
   if (detectRouteProtocols(target) === 'both' && variant.calls !== 'any')
-    findings.push(buildPresetCoversOneProtocolFinding(spec, preset, variant.calls));
+    reportOneProtocol(spec, preset, variant.calls, report);
   if (latency === null) {
-    findings.push(buildNoLatencyHistogramFinding(spec, preset, variant));
+    reportNoLatencyHistogram(spec, preset, variant, report);
     return { metrics: [buildErrorRateMetric(spec, name, variant, target)], findings, isUnreachable: false };
   }
-  if (latency.form !== undefined && spec.bound !== null) findings.push(buildBoundNeedsBucketsFinding(spec, latency));
+  if (latency.form !== undefined && spec.bound !== null) reportBoundNeedsBuckets(spec, latency, report);
   const metrics = [buildErrorRateMetric(spec, `${name}: failures`, variant, target), latency];
   return { metrics, findings, isUnreachable: false };
 };
@@ -344,14 +347,11 @@ const buildMetricsWithAppHistogram = (
   return buildPresetMetrics(spec, { preset, variant, findAppVariant }, target, probe);
 };
 
-const checkDuplicateMetricNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {
+const checkDuplicateMetricNames = (metrics: readonly MetricSpec[], report: ReportFinding): void => {
   const names = metrics.map(({ name }) => name);
-  const duplicateNames = [...new Set(names.filter((name, index) => names.indexOf(name) !== index))];
-  return duplicateNames.map((name) =>
-    createFinding('metrics-duplicate-name', {
-      where: formatMetricLocation({ name }),
-      message: 'Two metrics have this name.',
-      advice: 'Give the preset a different `name`.',
-    }),
-  );
+  for (const name of new Set(names.filter((name, index) => names.indexOf(name) !== index))) {
+    const where = formatMetricLocation({ name });
+    const advice = 'Give the preset a different `name`.';
+    report('metrics-duplicate-name', { where, message: 'Two metrics have this name.', advice });
+  }
 };

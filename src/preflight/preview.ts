@@ -1,6 +1,6 @@
 // Validates `preview`, `match`, `mirror` and `sticky` against the router.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { ReportFinding } from '../base/findings/finding.ts';
 import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
 import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../base/model/cohort-text.ts';
 import type { Spec } from '../base/model/spec.ts';
@@ -25,8 +25,8 @@ const formatRoutersWithHeaderOrCookieMatch = (routers: readonly TrafficRouter[],
     .join(', ');
 
 /** Reports that canary pods would also serve the testers, whose requests would then influence the canary analysis. */
-const buildPreviewSkewsAnalysisFinding = (cohort: Cohort, reason: string): Finding =>
-  createFinding('preview-counted', {
+const reportPreviewSkewsAnalysis = (cohort: Cohort, reason: string, report: ReportFinding): void =>
+  report('preview-counted', {
     where: PREVIEW_INPUT,
     message: `${reason}, so canary pods would serve requests with ${describeRoutingHeaderOrCookie(cohort)}, and those requests would count in the canary analysis.`,
     advice: 'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
@@ -39,30 +39,28 @@ const applyPreviewOrMatchInput = (
   spec: Pick<Spec, 'preview' | 'match'> & SpecWithMetrics,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): { readonly target: PreviewTarget; readonly findings: readonly Finding[] } => {
+  report: ReportFinding,
+): PreviewTarget => {
   const { preview, ...targetWithoutPreview } = target;
   const cohort = spec.match ?? spec.preview;
-  if (cohort === undefined) return { target, findings: [] };
+  if (cohort === undefined) return target;
   // A workload that manages its own revisions, such as a Knative Service, has no pod or Service for testers.
   const hasPreviewBackend = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
   if (!hasPreviewBackend || router.preview === undefined || !canRouterMatchCohort(router, cohort)) {
     const reason = `Router \`${router.name}\` cannot match requests by ${describeRoutingHeaderOrCookie(cohort)}.`;
     const advice = `Supported routers: ${formatRoutersWithHeaderOrCookieMatch(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
     const where = spec.match === undefined ? PREVIEW_INPUT : 'match';
-    return {
-      target: targetWithoutPreview,
-      findings: [createFinding('preview-unsupported', { where, message: reason, advice })],
-    };
+    report('preview-unsupported', { where, message: reason, advice });
+    return targetWithoutPreview;
   }
-  if (spec.match !== undefined)
-    return { target: { ...targetWithoutPreview, preview: { cohort, own: null, match: true } }, findings: [] };
-  if (router.preview.ownPod && preview?.own !== null) return { target, findings: [] };
+  if (spec.match !== undefined) return { ...targetWithoutPreview, preview: { cohort, own: null, match: true } };
+  if (router.preview.ownPod && preview?.own !== null) return target;
   const reason = router.preview.ownPod
     ? 'With `canary-deployment`, no separate preview pod is created'
     : `Router \`${router.name}\` supports only one canary per route`;
   // Without metrics there is no canary analysis for testers' requests to distort.
-  const findings = spec.metrics.length === 0 ? [] : [buildPreviewSkewsAnalysisFinding(cohort, reason)];
-  return { target: { ...targetWithoutPreview, preview: { cohort, own: null } }, findings };
+  if (spec.metrics.length > 0) reportPreviewSkewsAnalysis(cohort, reason, report);
+  return { ...targetWithoutPreview, preview: { cohort, own: null } };
 };
 
 /**
@@ -73,11 +71,11 @@ export const applyPreviewMirrorAndStickyInputs = (
   spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'surroundings'> & SpecWithMetrics,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): ReturnType<typeof applyPreviewOrMatchInput> => {
-  const preview = applyPreviewOrMatchInput(target, spec, router, routers);
-  const mirror = applyMirrorInput(preview.target, spec, router, routers);
-  const sticky = withStickyCookie(mirror.target, spec, router, routers);
-  return { target: sticky.target, findings: [...preview.findings, ...mirror.findings, ...sticky.findings] };
+  report: ReportFinding,
+): PreviewTarget => {
+  const withPreview = applyPreviewOrMatchInput(target, spec, router, routers, report);
+  const withMirror = applyMirrorInput(withPreview, spec, router, routers, report);
+  return withStickyCookie(withMirror, spec, router, routers, report);
 };
 
 /** Adds the address at which testers reach the preview. The routes must already be in the cache. */
@@ -102,26 +100,23 @@ const applyMirrorInput = (
   { mirror }: Pick<Spec, 'mirror'>,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): { readonly target: PreviewTarget; readonly findings: readonly Finding[] } => {
-  if (mirror === undefined) return { target, findings: [] };
+  report: ReportFinding,
+): PreviewTarget => {
+  if (mirror === undefined) return target;
   if (!router.abilities.mirror) {
     const supportingRouters = routers.filter(({ abilities }) => abilities.mirror).map(({ name }) => `\`${name}\``);
-    return {
-      target,
-      findings: [
-        createFinding('mirror-unsupported', {
-          where: 'mirror',
-          message: `Router \`${router.name}\` cannot mirror a percentage of requests.`,
-          advice: `Remove \`mirror\`. Supported routers: ${supportingRouters.join(', ')}.`,
-        }),
-      ],
-    };
+    report('mirror-unsupported', {
+      where: 'mirror',
+      message: `Router \`${router.name}\` cannot mirror a percentage of requests.`,
+      advice: `Remove \`mirror\`. Supported routers: ${supportingRouters.join(', ')}.`,
+    });
+    return target;
   }
-  const sideEffectsFinding = createFinding('mirror-repeated-requests', {
+  report('mirror-repeated-requests', {
     where: 'mirror',
     message: `The new version would receive copies of ${formatWeight(mirror)} of requests and repeat their side effects, including orders and payments.`,
     advice: 'Allow this only if every request is idempotent, or the new version writes to a separate data store.',
     allow: 'repeated-requests',
   });
-  return { target: { ...target, mirrors: true }, findings: [sideEffectsFinding] };
+  return { ...target, mirrors: true };
 };

@@ -1,7 +1,7 @@
 // Resolves the rollout's target: the workload, its Service, the route, and the objects that the canary gets copies of.
 
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
-import { type Finding, hasErrors } from '../base/findings/finding.ts';
+import { type Finding, hasErrors, reportTo } from '../base/findings/finding.ts';
 import { formatObjectRef, type ObjectCache, type ObjectRef, type Permission } from '../base/kube/objects/objects.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
@@ -99,12 +99,12 @@ export const resolveTargetWithRoute = async (
 ): Promise<Result<RoutedTarget, readonly Finding[]>> => {
   const serviceName = initialResolution.target?.service ?? initialInput.spec.service;
   const findings = [...manifestFindings];
+  const report = reportTo(findings);
   let input = initialInput;
   let route = await chooseRouteForWorkload(input, serviceName, request, cache);
-  const fallback = route.ok ? null : fallBackToSelectorSwitch(input.spec, route.problem);
-  if (fallback !== null) {
-    findings.push(fallback.note);
-    input = { ...input, spec: fallback.spec };
+  const fallbackSpec = route.ok ? null : fallBackToSelectorSwitch(input.spec, route.problem, report);
+  if (fallbackSpec !== null) {
+    input = { ...input, spec: fallbackSpec };
     route = await chooseRouteForWorkload(input, serviceName, request, cache);
   }
   const { spec } = input;
@@ -123,27 +123,30 @@ export const resolveTargetWithRoute = async (
   findings.push(...selection.findings);
   if (resolution.target === null) return reject(downgradeAllowedErrors(findings, allow));
 
-  const preview = applyPreviewMirrorAndStickyInputs(resolution.target, spec, selection.router, input.routers);
-  const targetFindings = downgradeAllowedErrors([...findings, ...preview.findings], allow);
+  const target = applyPreviewMirrorAndStickyInputs(resolution.target, spec, selection.router, input.routers, report);
+  const targetFindings = downgradeAllowedErrors(findings, allow);
   // An error about the `image` input does not end pre-flight here, because the remaining checks do not depend on it.
   if (hasErrors(targetFindings.filter(({ where }) => where !== 'image'))) {
-    const conflictFindings = await checkRouteToConflictingService(input, preview.target, selection, cache);
+    const conflictFindings = await checkRouteToConflictingService(input, target, selection, cache);
     return reject([...conflictFindings, ...targetFindings]);
   }
 
-  const copies = await withCanaryMonitorsAndMetricsServices(
+  const copyFindings: Finding[] = [];
+  const routedTarget = withChosenRoutes(target, selection);
+  const targetWithCopies = await withCanaryMonitorsAndMetricsServices(
     input,
     request,
     cache,
-    withChosenRoutes(preview.target, selection),
+    routedTarget,
+    reportTo(copyFindings),
   );
-  const rbac = await checkRouteAndAutoscalerRbac(input, copies.target, declaredPermissions, selection);
+  const rbac = await checkRouteAndAutoscalerRbac(input, targetWithCopies, declaredPermissions, selection);
   if (rbac.findings.length > 0) return reject([...targetFindings, ...rbac.findings]);
   return ok({
     spec,
-    target: copies.target,
+    target: targetWithCopies,
     selection,
-    findings: [...targetFindings, ...copies.findings],
+    findings: [...targetFindings, ...copyFindings],
     permissions: rbac.permissions,
   });
 };

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import {
   type KubeObject,
   type ListRef,
@@ -44,7 +44,9 @@ export const runClusterChecks = async (
     else if (requiredKeys.has(key)) unreadableLists.push({ ref, response });
   }
   const mergedCache = mergeCaches(cache, { objects: new Map(), lists });
-  return [...checks.flatMap((check) => check.find(context, mergedCache)), ...reportUnreadableKinds(unreadableLists)];
+  const findings = checks.flatMap((check) => check.find(context, mergedCache));
+  reportUnreadableKinds(unreadableLists, reportTo(findings));
+  return findings;
 };
 
 /**
@@ -68,13 +70,14 @@ const listObjectsInServedApiVersion = async (
 };
 
 /**
- * Returns one finding for all unreadable kinds. It is a note if the Role just omits an optional permission. It is a
+ * Raises one finding for all unreadable kinds. It is a note if the Role just omits an optional permission. It is a
  * warning if a read failed for another reason, or if the canary could run outside stable's network policies.
  */
 const reportUnreadableKinds = (
   unreadableLists: readonly { readonly ref: ListRef; readonly response: ListResponse }[],
-): readonly Finding[] => {
-  if (unreadableLists.length === 0) return [];
+  report: ReportFinding,
+): void => {
+  if (unreadableLists.length === 0) return;
   const kinds = [...new Set(unreadableLists.map(({ ref }) => ref.kind))].sort().join(', ');
   const reasons = [...new Set(unreadableLists.map(({ response }) => response.kind))].sort().join(', ');
   const isNote = unreadableLists.every(
@@ -83,14 +86,8 @@ const reportUnreadableKinds = (
   const advice = unreadableLists.some(({ response }) => response.kind === 'forbidden')
     ? 'To run these checks, grant `list` on those kinds. `command: plan` prints the full Role.'
     : 'To run these checks, try again when the API server answers.';
-  return [
-    createFinding('rbac-unreadable', {
-      where: 'cluster',
-      message: `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`,
-      advice,
-      ...(isNote ? { severity: 'note' } : {}),
-    }),
-  ];
+  const message = `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`;
+  report('rbac-unreadable', { where: 'cluster', message, advice, ...(isNote ? { severity: 'note' } : {}) });
 };
 
 export const listClusterCheckPermissions = (checks: readonly ClusterCheck[]): readonly Permission[] =>

@@ -1,7 +1,7 @@
 // Copies stable's metrics Services and Prometheus monitors for the canary, so that it is scraped too. Nothing is copied
 // unless the cluster accepts the copies.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { ReportFinding } from '../base/findings/finding.ts';
 import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
 import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../base/kube/objects/copied-kinds.ts';
 import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
@@ -110,17 +110,19 @@ export const withCanaryMonitorsAndMetricsServices = async (
   request: WorkloadRequest,
   discoveryCache: ObjectCache,
   target: Target,
-): Promise<{ readonly target: Target; readonly findings: readonly Finding[] }> => {
+  report: ReportFinding,
+): Promise<Target> => {
   const { spec, workload } = input;
   const hasSecondService = workload.listServices(discoveryCache, request).some((name) => name !== target.service);
-  if (spec.metrics.length === 0 || !hasSecondService) return { target, findings: [] };
+  if (spec.metrics.length === 0 || !hasSecondService) return target;
   const cache = await withMonitorsAndQuotas(input, discoveryCache, target.namespace);
   const copies = workload.scrapedCopies?.(cache, request, target) ?? [];
-  if (copies.length === 0) return { target, findings: [] };
+  if (copies.length === 0) return target;
   let reason = explainServiceQuotaShortage(cache, target, copies);
   if (reason === null) reason = await dryRunCopiedMonitorsAndServices(input, cache, target, copies);
-  if (reason === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
+  if (reason === null) return { ...target, companions: [...target.companions, ...copies] };
   const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;
-  return { target, findings: [createFinding('scrape-copy-refused', { where, message })] };
+  report('scrape-copy-refused', { where, message });
+  return target;
 };

@@ -1,6 +1,6 @@
 // Pre-flight checks for `route: selector`: the fallback from route discovery, and the Service selector of each version.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../base/findings/finding.ts';
 import {
   createListRef,
   DEPLOYMENT,
@@ -21,13 +21,10 @@ import { parseDeployment } from '../core/workloads/deployment/read/shape.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 
 /**
- * Returns the spec with `route: selector` if discovery found no route and a blue-green release can do without one.
- * Otherwise returns null.
+ * Returns the spec with `route: selector`, and notes that choice, if discovery found no route and a blue-green release
+ * can do without one. Otherwise returns null.
  */
-export const fallBackToSelectorSwitch = (
-  spec: Spec,
-  routeFinding: Finding,
-): { readonly spec: Spec; readonly note: Finding } | null => {
+export const fallBackToSelectorSwitch = (spec: Spec, routeFinding: Finding, report: ReportFinding): Spec | null => {
   // There is no fallback if RBAC prevented listing some route kinds, because a route may exist among them.
   if (
     spec.fallsBackToSelector !== true ||
@@ -38,12 +35,12 @@ export const fallBackToSelectorSwitch = (
   const steps = spec.steps.map((step) => (step.weight < ALL_TRAFFIC ? { ...step, weight: 0 } : step));
   const { until } = spec.conduct;
   if (until?.kind === 'weight' && !steps.some(({ weight }) => weight === until.weight)) return null;
-  const note = createFinding('selector-chosen', {
+  report('selector-chosen', {
     where: 'route',
     message: `${routeFinding.message} Blue-green switches the Service's selector instead, from 0% to 100% in one step.`,
     advice: 'Set `route: selector` to skip route discovery.',
   });
-  return { spec: { ...spec, route: { kind: 'selector' }, steps }, note };
+  return { ...spec, route: { kind: 'selector' }, steps };
 };
 
 /**
@@ -84,28 +81,25 @@ const isMetricSelectedByService = (metric: ConfiguredMetric): boolean => {
   return placeholders.includes('service') && !placeholders.includes('pods') && !placeholders.includes('deployment');
 };
 
-/** Returns warnings about inputs that work differently with `route: selector`. */
+/** Warns about inputs that work differently with `route: selector`. */
 export const checkSelectorSwitchInputs = (
   { metrics, conduct }: Spec,
   { selectors, service, canaryService }: Target,
-): readonly Finding[] => {
-  if (selectors === undefined) return [];
-  const findings: Finding[] = [];
+  report: ReportFinding,
+): void => {
+  if (selectors === undefined) return;
   // A metric that selects by `{{service}}` gets only a warning. It misses the canary in a proxy's metrics, but works if
   // Prometheus adds the Service label while scraping through the canary Service.
   for (const metric of metrics) {
     if (metric.endpoint !== undefined || !isMetricSelectedByService(metric)) continue;
     const message = `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`;
     const advice = 'Select by `{{pods}}` or `{{deployment}}`.';
-    findings.push(
-      createFinding('selector-metric-by-service', { where: formatMetricLocation(metric), message, advice }),
-    );
+    report('selector-metric-by-service', { where: formatMetricLocation(metric), message, advice });
   }
   if (conduct.onFailure === 'hold') {
     const message =
       'A selector switch closes no connections, so their clients stay on a failed canary for as long as its pods are held.';
     const advice = 'Remove `on-failure: hold` if clients keep their connections to the Service open.';
-    findings.push(createFinding('selector-hold-keeps-connections', { where: 'on-failure', message, advice }));
+    report('selector-hold-keeps-connections', { where: 'on-failure', message, advice });
   }
-  return findings;
 };

@@ -1,7 +1,6 @@
 // Plans the HTTP checks in `checks`, and tries them on stable.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
-import { withRollbackRisk } from '../base/findings/rollback-risk.ts';
+import type { ReportFinding } from '../base/findings/finding.ts';
 import { asBuiltInKind, type PodTemplate, type ServicePort } from '../base/kube/objects/built-in.ts';
 import { CHECK_JOB_PERMISSION } from '../base/kube/objects/check-job.ts';
 import {
@@ -116,19 +115,16 @@ export const runSmokeTestsOnStable = async (
   { spec, cluster, workload, signal, clock }: SmokeTestInput,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
   cache: ObjectCache,
-): Promise<readonly Finding[]> => {
-  if (smoke.length < spec.smoke.length)
-    return [
-      createFinding('check-no-port', {
-        where: 'checks',
-        message: 'The check has no port. There is no Service, and the containers do not declare a port.',
-        advice: 'Set `port` next to `path`.',
-      }),
-    ];
-  if (smoke.length === 0) return [];
+  report: ReportFinding,
+): Promise<void> => {
+  if (smoke.length < spec.smoke.length) {
+    const message = 'The check has no port. There is no Service, and the containers do not declare a port.';
+    return report('check-no-port', { where: 'checks', message, advice: 'Set `port` next to `path`.' });
+  }
+  if (smoke.length === 0) return;
   const outcome = await runSmokeTests({ cluster, workload, clock }, { target, smoke }, 'stable', cache, signal);
-  if (outcome.kind === 'passed') return [];
-  const failureFinding = createFinding('check-fails-on-stable', {
+  if (outcome.kind === 'passed') return;
+  report('check-fails-on-stable', {
     where: 'checks',
     message:
       outcome.kind === 'failed'
@@ -136,6 +132,6 @@ export const runSmokeTestsOnStable = async (
         : `The checks could not be run against stable: ${outcome.why}`,
     advice:
       'Ignore this if only the new version is expected to pass. Otherwise fix the check, or the canary will be rolled back.',
+    rollbackRisk: { cause: 'check', isCertain: false },
   });
-  return [withRollbackRisk(failureFinding, 'check')];
 };

@@ -1,42 +1,35 @@
 // Determines how clients are kept on one version: by the cookie of `sticky`, or by the route's own affinity.
 
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../base/findings/finding.ts';
 import type { Spec } from '../base/model/spec.ts';
 import { buildStickyCookie } from '../base/model/sticky.ts';
 import type { Target, UnroutedTarget } from '../base/model/target.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
-
-const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {
-  const supportingRouters = routers
-    .filter(({ sticky }) => sticky !== undefined)
-    .map(({ name, sticky }) => `\`${name}\` (${sticky})`);
-  return createFinding('sticky-unsupported', {
-    where: 'sticky',
-    message: `Router \`${router.name}\` does not support \`sticky\`.`,
-    advice: `Remove \`sticky\`. Supported routers: ${supportingRouters.join(', ')}.`,
-  });
-};
-
-const buildStickyInPlaceUpdateFinding = (): Finding =>
-  createFinding('sticky-update-in-place', {
-    where: 'sticky',
-    message:
-      'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.',
-    advice: 'Remove `promote-at` to move all clients to the canary first.',
-  });
 
 export const withStickyCookie = (
   target: UnroutedTarget,
   spec: Pick<Spec, 'sticky' | 'timeoutMs' | 'surroundings'>,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
-): { readonly target: UnroutedTarget; readonly findings: readonly Finding[] } => {
-  if (spec.sticky !== true) return { target, findings: [] };
-  if (router.sticky === undefined) return { target, findings: [buildStickyUnsupportedFinding(router, routers)] };
-  return {
-    target: { ...target, sticky: buildStickyCookie(target, spec.timeoutMs) },
-    findings: spec.surroundings.promoteAt === 'last-step' ? [buildStickyInPlaceUpdateFinding()] : [],
-  };
+  report: ReportFinding,
+): UnroutedTarget => {
+  if (spec.sticky !== true) return target;
+  if (router.sticky === undefined) {
+    const supportingRouters = routers
+      .filter(({ sticky }) => sticky !== undefined)
+      .map(({ name, sticky }) => `\`${name}\` (${sticky})`);
+    const message = `Router \`${router.name}\` does not support \`sticky\`.`;
+    const advice = `Remove \`sticky\`. Supported routers: ${supportingRouters.join(', ')}.`;
+    report('sticky-unsupported', { where: 'sticky', message, advice });
+    return target;
+  }
+  if (spec.surroundings.promoteAt === 'last-step') {
+    const message =
+      'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.';
+    const advice = 'Remove `promote-at` to move all clients to the canary first.';
+    report('sticky-update-in-place', { where: 'sticky', message, advice });
+  }
+  return { ...target, sticky: buildStickyCookie(target, spec.timeoutMs) };
 };
 
 /** Records the session affinity that the router found on the user's routes. The longest-lasting one counts. */

@@ -2,7 +2,7 @@
 
 import { createFinding, type Finding } from '../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../base/findings/metric-allowances.ts';
-import type { MeasuredSpec, MetricSpec, StableCheck } from '../base/model/metric-spec.ts';
+import type { MeasuredSpec, MetricSpec } from '../base/model/metric-spec.ts';
 import type { Sample } from '../base/model/sample.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 
@@ -26,31 +26,17 @@ export const confirmSuspectQueries = async (
 const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSampler): Promise<readonly Finding[]> => {
   const { stableChecks = [] } = metric;
   const sample = stableChecks.some(({ when }) => 'above' in when) ? await sampleStable(metric) : undefined;
-  const findings = stableChecks.map(async (check): Promise<readonly Finding[]> => {
-    const { when } = check;
+  const findings = stableChecks.map(async ({ severity, message, advice, when }): Promise<readonly Finding[]> => {
+    const details = { where: formatMetricLocation(metric), advice, severity, code: 'invalid-config' } as const;
     if ('isEmpty' in when) {
       const probe = await sampleStable({ ...metric, query: when.isEmpty });
-      const isEmpty = probe?.kind === 'no-data' && probe.why === 'empty';
-      return isEmpty
-        ? [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.unseen, 'No series has this label value.')]
-        : [];
+      if (probe?.kind !== 'no-data' || probe.why !== 'empty') return [];
+      const text = `No series has this label value. ${message}`;
+      return [createFinding('selector-unknown-value', { ...details, message: text, allow: METRIC_ALLOWANCES.unseen })];
     }
     if (sample?.kind !== 'value' || sample.value <= when.above || sample.value > (when.upTo ?? sample.value)) return [];
-    const state = `The query returns ${Number(sample.value.toPrecision(4))} for stable.`;
-    return [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.gate, state)];
+    const text = `The query returns ${Number(sample.value.toPrecision(4))} for stable. ${message}`;
+    return [createFinding('query-unusual-gate', { ...details, message: text, allow: METRIC_ALLOWANCES.gate })];
   });
   return (await Promise.all(findings)).flat();
-};
-
-const buildSuspectQueryFinding = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
-  const { severity, message, advice, when } = check;
-  const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
-  return createFinding(rule, {
-    where: formatMetricLocation(metric),
-    message: `${state} ${message}`,
-    advice,
-    severity,
-    code: 'invalid-config',
-    allow,
-  });
 };

@@ -1,5 +1,5 @@
 import { withoutAllowedWarnings } from '../base/findings/allow.ts';
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { collectFindings, type Finding, type ReportFinding } from '../base/findings/finding.ts';
 import { hasMovingTag } from '../base/kube/objects/image-name.ts';
 import { listRequestedImages } from '../base/kube/objects/manifest.ts';
 import type { ReleaseSubject, RunOutcome } from '../base/model/outcome.ts';
@@ -9,12 +9,12 @@ import type { Spec } from '../base/model/spec.ts';
  * Warns about a mutable tag. Kubernetes compares images by name, so a new build pushed under the same tag triggers no
  * rollout.
  */
-const checkMutableImageTag = (spec: Spec): readonly Finding[] => {
+const checkMutableImageTag = (spec: Spec, report: ReportFinding): void => {
   const image = listRequestedImages(spec).find(hasMovingTag);
-  if (image === undefined) return [];
+  if (image === undefined) return;
   const message = `If ${image} was pushed again, that build was NOT released.`;
   const advice = 'Give each build a unique tag, such as the commit SHA, or use its digest.';
-  return [createFinding('image-mutable-tag', { where: 'image', message, advice })];
+  report('image-mutable-tag', { where: 'image', message, advice });
 };
 
 /**
@@ -33,5 +33,8 @@ export const buildUnchangedOutcome = (
     metric: null,
   },
   subject,
-  findings: withoutAllowedWarnings([...checkMutableImageTag(spec), ...unreleasedFindings], spec.surroundings.allow),
+  findings: withoutAllowedWarnings(
+    [...collectFindings((report) => checkMutableImageTag(spec, report)), ...unreleasedFindings],
+    spec.surroundings.allow,
+  ),
 });

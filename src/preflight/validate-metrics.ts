@@ -1,5 +1,5 @@
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
-import { createFinding, type Finding, hasErrors } from '../base/findings/finding.ts';
+import { collectFindings, type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../base/findings/metric-allowances.ts';
 import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
 import { listPodProbes, type PodProbe } from '../base/kube/objects/pod-probes.ts';
@@ -159,32 +159,34 @@ const validateMetricsOnce = async (
     .map((metric) => withDetectedLabelsAndProbes(metric, getStableSamplesForMetric(stableSamples, metric), probes))
     .map((metric) => withCountedScrapes(metric, stableSamples.history, classifyDirectScrapes(metric)));
   const userSamples = withoutProbeTraffic(stableSamples, comparativeMetrics);
-  const calibration = calibrateMetrics(comparativeMetrics, userSamples, canaryPods, hasStickySessions(target));
-  const selectorProblems = comparativeMetrics.flatMap((metric) =>
-    checkSelectorsAgainstHistory(spec, metric, stableSamples, customMetricNames.includes(metric.name)),
+  const calibration = calibrateMetrics(
+    comparativeMetrics,
+    userSamples,
+    canaryPods,
+    hasStickySessions(target),
+    reportTo(findings),
   );
-  const workerFindings = comparativeMetrics
-    .flatMap(
-      (metric) =>
-        checkMultiWorkerCounters(formatMetricLocation(metric), findMetricSample(stableSamples.history, metric)) ?? [],
-    )
-    .slice(0, 1);
+  const selectorProblems = collectFindings((report) => {
+    for (const metric of comparativeMetrics)
+      checkSelectorsAgainstHistory(spec, metric, stableSamples, customMetricNames.includes(metric.name), report);
+  });
+  const workerFindings = collectFindings((report) => {
+    for (const metric of comparativeMetrics)
+      checkMultiWorkerCounters(formatMetricLocation(metric), findMetricSample(stableSamples.history, metric), report);
+  });
+  const lowTrafficFindings = collectFindings((report) => {
+    for (const metric of comparativeMetrics) checkLowTraffic(spec, metric, userSamples, report);
+  });
+  findings.push(...downgradeAllowedErrors(selectorProblems.map(downgradeIfDryRun), allow));
+  findings.push(...workerFindings.slice(0, 1));
   // All metrics count the same requests, so low traffic is reported only once.
-  const lowTrafficFindings = hasErrors(selectorProblems)
-    ? []
-    : comparativeMetrics.flatMap((metric) => checkLowTraffic(spec, metric, userSamples) ?? []).slice(0, 1);
+  if (!hasErrors(selectorProblems)) findings.push(...lowTrafficFindings.slice(0, 1));
   return {
     ...result,
     ...calibration,
     metrics: result.metrics.map((metric) => calibration.metrics.find(({ name }) => name === metric.name) ?? metric),
     ahead: ahead ? { metrics: ahead.metrics, how: ahead.how } : undefined,
-    findings: [
-      ...findings,
-      ...calibration.findings,
-      ...downgradeAllowedErrors(selectorProblems.map(downgradeIfDryRun), allow),
-      ...workerFindings,
-      ...lowTrafficFindings,
-    ],
+    findings,
   };
 };
 
@@ -289,33 +291,28 @@ const checkSelectorsAgainstHistory = (
   metric: EvidenceSpec,
   { history, current }: StableSamples,
   isCustomMetric: boolean,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
+  const where = formatMetricLocation(metric);
   const historySample = findMetricSample(history, metric);
   const key = findNonCounterSelectorKey(historySample);
-  if (key !== null) return [buildCounterIsGaugeFinding(metric, key)];
-  if (!isCustomMetric) return [];
-  const sample = historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric);
-  const failureFinding = checkForNearlyAllRequestsFailing(formatMetricLocation(metric), sample);
-  if (failureFinding === null) return [];
-  // For `command: rollback`, this finding is only a warning, because stable may really be failing every request.
-  return [command === 'rollback' ? { ...failureFinding, severity: 'warning' } : failureFinding];
+  if (key !== null) {
+    const message = `\`${key}\` does not select counters. Stable's series dropped repeatedly to values well above 0 in the last 15 minutes, like a gauge or a recorded rate.`;
+    const advice =
+      'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).';
+    report('counter-is-gauge', { where, message, advice, allow: METRIC_ALLOWANCES.gauge });
+  } else if (isCustomMetric) {
+    const sample = historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric);
+    // For `command: rollback`, this finding is only a warning, because stable may really be failing every request.
+    const overrides = command === 'rollback' ? ({ severity: 'warning' } as const) : {};
+    checkForNearlyAllRequestsFailing(where, sample, (rule, details) => report(rule, { ...details, ...overrides }));
+  }
 };
 
-const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: StableSamples): Finding | null => {
-  const affectsVerdict = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
-  return affectsVerdict
-    ? checkTrafficIsSufficient(formatMetricLocation(metric), findMetricSample(history, metric), spec)
-    : null;
+const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: StableSamples, report: ReportFinding): void => {
+  if (metric.dryRun || spec.judgement.mode === 'dry-run' || metric.onNoData === 'ignore') return;
+  checkTrafficIsSufficient(formatMetricLocation(metric), findMetricSample(history, metric), spec, report);
 };
-
-const buildCounterIsGaugeFinding = (metric: EvidenceSpec, key: string): Finding =>
-  createFinding('counter-is-gauge', {
-    where: formatMetricLocation(metric),
-    message: `\`${key}\` does not select counters. Stable's series dropped repeatedly to values well above 0 in the last 15 minutes, like a gauge or a recorded rate.`,
-    advice:
-      'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).',
-    allow: METRIC_ALLOWANCES.gauge,
-  });
 
 /** Removes a metric's `stableChecks`, which only pre-flight needs and which are not saved in the plan. */
 const withoutPreflightOnlyMetricFields = (metric: MetricSpec): MetricSpec => {

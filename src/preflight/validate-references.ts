@@ -1,5 +1,5 @@
 import { distance } from 'fastest-levenshtein';
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
 import {
   CONFIG_MAP,
@@ -38,7 +38,8 @@ export const checkConfigReferences = async (
   cluster: Cluster,
   source: TemplateSource,
   signal: AbortSignal,
-): Promise<readonly Finding[]> => {
+  report: ReportFinding,
+): Promise<void> => {
   const references = listRequiredConfigReferences(source.template);
   const lookups = await Promise.all(
     references.slice(0, MAX_CHECKED_REFERENCES).map(async (reference): Promise<ReferenceLookup> => {
@@ -49,32 +50,30 @@ export const checkConfigReferences = async (
   );
   const missing = lookups.filter(({ response }) => response.kind === 'missing').map(({ reference }) => reference);
   const unreadableLookups = lookups.filter(({ response }) => response.kind !== 'missing' && response.kind !== 'ok');
-  const findings = [
-    ...(await buildMissingReferenceFindings(cluster, source, missing, signal)),
-    ...lookups.flatMap((lookup) => checkConfigMapKeys(lookup, source)),
-  ];
+  await reportMissingReferences(cluster, source, missing, signal, report);
+  for (const lookup of lookups) checkConfigMapKeys(lookup, source, report);
   // For `command: rollback`, which should be fast, ConfigMaps and Secrets that could not be checked are not reported.
   // The previous version's pods already ran with them.
-  if (source.manifest === null) return findings;
+  if (source.manifest === null) return;
   const uncheckedReferences = [
     ...unreadableLookups.map(({ reference }) => reference),
     ...references.slice(MAX_CHECKED_REFERENCES),
   ];
-  return [...findings, ...reportUncheckedReferences(uncheckedReferences)];
+  reportUncheckedReferences(uncheckedReferences, report);
 };
 
-const describeTemplateSource = ({ manifest }: TemplateSource): string => manifest?.file ?? 'the previous version';
-
-const getMissingReferenceReasonCode = ({ manifest }: TemplateSource): Pick<Finding, 'code'> => ({
+const aboutReference = ({ where }: ConfigReference, { manifest }: TemplateSource): Pick<Finding, 'where' | 'code'> => ({
+  where: `${manifest?.file ?? 'the previous version'}: ${where}`,
   code: manifest === null ? 'refused-by-cluster' : 'invalid-config',
 });
 
-const buildMissingReferenceFindings = async (
+const reportMissingReferences = async (
   cluster: Cluster,
   source: TemplateSource,
   missing: readonly ConfigReference[],
   signal: AbortSignal,
-): Promise<readonly Finding[]> => {
+  report: ReportFinding,
+): Promise<void> => {
   const kinds = [...new Set(missing.map(({ kind }) => kind))];
   const names = new Map(
     await Promise.all(
@@ -87,16 +86,18 @@ const buildMissingReferenceFindings = async (
       }),
     ),
   );
-  return missing.map((reference) => {
-    const { kind, name, where } = reference;
-    if (kind === 'Secret' && usesSecretsStoreCsi(source.template)) return buildCsiSecretFinding(reference, source);
-    return createFinding('reference-missing', {
-      where: `${describeTemplateSource(source)}: ${where}`,
-      message: `${kind} ${source.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
-      advice: formatMissingReferenceAdvice(reference, source, names.get(kind) ?? []),
-      ...getMissingReferenceReasonCode(source),
-    });
-  });
+  for (const reference of missing) {
+    const { kind, name } = reference;
+    if (kind === 'Secret' && usesSecretsStoreCsi(source.template)) {
+      const message = `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`;
+      const advice = "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.";
+      report('reference-csi-secret', { ...aboutReference(reference, source), message, advice });
+    } else {
+      const message = `${kind} ${source.namespace}/${name} does not exist, and the new version's pods cannot start without it.`;
+      const advice = formatMissingReferenceAdvice(reference, source, names.get(kind) ?? []);
+      report('reference-missing', { ...aboutReference(reference, source), message, advice });
+    }
+  }
 };
 
 /**
@@ -107,14 +108,6 @@ const usesSecretsStoreCsi = (template: Json): boolean =>
   asArray(asRecord(asRecord(template)['spec'])['volumes']).some(
     (volume) => asRecord(asRecord(volume)['csi'])['driver'] === 'secrets-store.csi.k8s.io',
   );
-
-const buildCsiSecretFinding = ({ name, where }: ConfigReference, source: TemplateSource): Finding =>
-  createFinding('reference-csi-secret', {
-    where: `${describeTemplateSource(source)}: ${where}`,
-    message: `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
-    advice: "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.",
-    ...getMissingReferenceReasonCode(source),
-  });
 
 const formatApplyBeforeReleaseAdvice = ({ file }: Manifest, { line }: ManifestObject): string =>
   `It is defined in ${file} on line ${line}. Apply it before the release, because only the Deployment is taken from that file.`;
@@ -166,37 +159,32 @@ const findSimilarName = (name: string, names: readonly string[]): string | null 
 };
 
 /** Reports referenced keys that a ConfigMap lacks. Secrets are skipped, because their keys are never read. */
-const checkConfigMapKeys = ({ reference, response }: ReferenceLookup, source: TemplateSource): readonly Finding[] => {
-  if (response.kind !== 'ok' || reference.kind === 'Secret') return [];
+const checkConfigMapKeys = (
+  { reference, response }: ReferenceLookup,
+  source: TemplateSource,
+  report: ReportFinding,
+): void => {
+  if (response.kind !== 'ok' || reference.kind === 'Secret') return;
   const { data, binaryData } = asBuiltInKind('ConfigMap', response.value);
   const existingKeys = Object.keys({ ...data, ...binaryData });
   const missingKeys = reference.keys.filter((key) => !existingKeys.includes(key));
-  if (missingKeys.length === 0) return [];
+  if (missingKeys.length === 0) return;
   const similarName = findSimilarName(missingKeys[0] ?? '', existingKeys);
-  return [
-    createFinding('reference-key-missing', {
-      where: `${describeTemplateSource(source)}: ${reference.where}`,
-      message: `ConfigMap ${source.namespace}/${reference.name} has no key ${missingKeys.join(', ')}, and the new version's pods cannot start without it.`,
-      advice:
-        similarName === null
-          ? `Available keys: ${existingKeys.slice(0, 10).join(', ') || 'none'}.`
-          : `Did you mean ${similarName}?`,
-      ...getMissingReferenceReasonCode(source),
-    }),
-  ];
+  const message = `ConfigMap ${source.namespace}/${reference.name} has no key ${missingKeys.join(', ')}, and the new version's pods cannot start without it.`;
+  const advice =
+    similarName === null
+      ? `Available keys: ${existingKeys.slice(0, 10).join(', ') || 'none'}.`
+      : `Did you mean ${similarName}?`;
+  report('reference-key-missing', { ...aboutReference(reference, source), message, advice });
 };
 
-const reportUncheckedReferences = (references: readonly ConfigReference[]): readonly Finding[] => {
-  if (references.length === 0) return [];
+const reportUncheckedReferences = (references: readonly ConfigReference[], report: ReportFinding): void => {
+  if (references.length === 0) return;
   const names = references.slice(0, 10).map(({ kind, name }) => `${kind} ${name}`);
   const omittedText = references.length > names.length ? `, and ${references.length - names.length} more` : '';
-  return [
-    createFinding('reference-unchecked', {
-      where: 'cluster',
-      message: `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${omittedText}.`,
-      advice: 'Grant `get` on them. For Secrets, only the metadata is requested.',
-    }),
-  ];
+  const message = `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${omittedText}.`;
+  const advice = 'Grant `get` on them. For Secrets, only the metadata is requested.';
+  report('reference-unchecked', { where: 'cluster', message, advice });
 };
 
 export interface TemplateCheckInput {
@@ -213,14 +201,18 @@ export interface TemplateCheckInput {
 export const checkPodTemplate = async (
   { cluster, spec: { manifest }, namespace, signal }: TemplateCheckInput,
   template: Json,
-): Promise<readonly Finding[]> => {
+  report: ReportFinding,
+): Promise<void> => {
   const source = { namespace, template, manifest };
-  if (manifest === null) return checkConfigReferences(cluster, source, signal);
-  const [referenceFindings, otherObjectFindings] = await Promise.all([
-    checkConfigReferences(cluster, source, signal),
-    checkUnreleasedManifestObjects(cluster, namespace, manifest, signal),
+  if (manifest === null) return checkConfigReferences(cluster, source, signal, report);
+  checkPodStartProblems(manifest, report);
+  // The two checks run concurrently, so the findings of the second are held back to keep the order fixed.
+  const objectFindings: Finding[] = [];
+  await Promise.all([
+    checkConfigReferences(cluster, source, signal, report),
+    checkUnreleasedManifestObjects(cluster, namespace, manifest, signal, reportTo(objectFindings)),
   ]);
-  return [...checkPodStartProblems(manifest), ...referenceFindings, ...otherObjectFindings];
+  for (const finding of objectFindings) report(finding.rule, finding);
 };
 
 /**

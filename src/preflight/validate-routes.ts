@@ -1,6 +1,6 @@
 // Reads the chosen routes, and checks that the router can split their traffic.
 
-import type { Finding } from '../base/findings/finding.ts';
+import { collectFindings, type Finding } from '../base/findings/finding.ts';
 import { getCachedObject, type ObjectCache, type ObjectRef } from '../base/kube/objects/objects.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
@@ -52,5 +52,5 @@ export const checkRoutesCanBeSplit = (
 ): readonly Finding[] => [
   ...checkRouterObjectNamesFree(cache, target),
   ...router.check(cache, target),
-  ...checkSelectorSwitchInputs(spec, target),
+  ...collectFindings((report) => checkSelectorSwitchInputs(spec, target, report)),
 ];

@@ -1,7 +1,7 @@
 // Determines the finest weight that the route's controller supports, and reports weights that must be rounded.
 
 import { isListedInAllowInput } from '../base/findings/allow.ts';
-import { createFinding, type Finding } from '../base/findings/finding.ts';
+import type { ReportFinding } from '../base/findings/finding.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, toCacheKey } from '../base/kube/objects/objects.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
@@ -30,25 +30,23 @@ const readWeightGranularityObjects = async (
   return { objects, lists: new Map() };
 };
 
-const buildWeightGranularityFinding = (
+const reportTooFineWeights = (
   fineWeights: readonly BasisPoints[],
   { granularity, why, advice, allow }: GranularityLimit,
   isFineWeightAllowed: boolean,
-): Finding => {
+  report: ReportFinding,
+): void => {
   const reason = why.replace(/\.$/, '');
   if (isFineWeightAllowed) {
     const message = `Keeping ${fineWeights.map(formatWeight).join(', ')}: ${reason}.`;
-    return createFinding('weight-granularity', { where: 'weights', message, allow, severity: 'error' });
+    report('weight-granularity', { where: 'weights', message, allow, severity: 'error' });
+    return;
   }
   const changes = fineWeights.map(
     (weight) => `${formatWeight(weight)} is rounded to ${formatWeight(roundToRouterWeight(weight, granularity))}`,
   );
-  return createFinding('weight-granularity', {
-    where: 'weights',
-    message: `Weight ${changes.join(', ')}: ${reason}.`,
-    advice,
-    allow,
-  });
+  const message = `Weight ${changes.join(', ')}: ${reason}.`;
+  report('weight-granularity', { where: 'weights', message, advice, allow });
 };
 
 /**
@@ -61,19 +59,18 @@ export const resolveWeightGranularity = async (
   router: TrafficRouter,
   target: Target,
   cache: ObjectCache,
-): Promise<{ readonly abilities: RouterCapabilities; readonly findings: readonly Finding[] }> => {
+  report: ReportFinding,
+): Promise<RouterCapabilities> => {
   const listTooFineWeights = ({ granularity }: GranularityLimit): readonly BasisPoints[] =>
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
   const initialLimit = router.findGranularityLimit?.(cache, target) ?? null;
-  if (initialLimit === null) return { abilities: router.abilities, findings: [] };
+  if (initialLimit === null) return router.abilities;
   const coarseCapabilities = { ...router.abilities, granularity: initialLimit.granularity };
-  if (listTooFineWeights(initialLimit).length === 0) return { abilities: coarseCapabilities, findings: [] };
+  if (listTooFineWeights(initialLimit).length === 0) return coarseCapabilities;
   const hints = await readWeightGranularityObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
   const confirmedLimit = router.findGranularityLimit?.(mergeCaches(cache, hints), target) ?? null;
-  if (confirmedLimit === null) return { abilities: router.abilities, findings: [] };
+  if (confirmedLimit === null) return router.abilities;
   const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.surroundings.allow);
-  return {
-    abilities: isFineWeightAllowed ? router.abilities : coarseCapabilities,
-    findings: [buildWeightGranularityFinding(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed)],
-  };
+  reportTooFineWeights(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed, report);
+  return isFineWeightAllowed ? router.abilities : coarseCapabilities;
 };

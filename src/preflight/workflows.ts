@@ -1,7 +1,7 @@
 // Validates the GitHub workflows that the `checks` input names.
 
 import { withoutAllowedWarnings } from '../base/findings/allow.ts';
-import { createFinding, type Finding, hasErrors } from '../base/findings/finding.ts';
+import { type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import {
   type PlannedWorkflow,
   WORKFLOW_INPUT_NAMES,
@@ -57,19 +57,28 @@ export const validateWorkflowsInChecksInput = async ({
   const { workflows: checks = [], command } = spec;
   const [first] = checks;
   if (first === undefined) return { planned: [], findings: [] };
-  if (github === undefined) return skipBrokenWorkflowsOnRollback(command, [], [NO_TOKEN_FINDING]);
+  const findings: Finding[] = [];
+  const report = reportTo(findings);
+  if (github === undefined) {
+    const message = 'Starting a workflow requires a token, but `github-token` is empty.';
+    const advice = "Remove `github-token` to use the job's own token.";
+    report('workflow-no-token', { where: 'checks', message, advice });
+    return skipBrokenWorkflowsOnRollback(command, [], findings);
+  }
   const [permissionProblem, ...lookups] = await Promise.all([
     github.explainCannotDispatch(first.file),
     ...checks.map(async (check) => ({ check, lookup: await github.find(check.file) })),
   ]);
   const planned: PlannedWorkflow[] = [];
-  const findings: Finding[] = [];
-  if (permissionProblem !== null) findings.push(buildWorkflowPermissionFinding(permissionProblem));
+  if (permissionProblem !== null) {
+    const message = `The job's token is not allowed to start workflows: ${permissionProblem}`;
+    const advice = "Add `actions: write` to the job's existing `permissions`.";
+    report('workflow-permission', { where: 'checks', message, advice });
+  }
   for (const { check, lookup } of lookups) {
     if (lookup.kind !== 'missing' && lookup.ref !== null) planned.push({ ...check, ref: lookup.ref });
-    findings.push(...checkWorkflowCanBeDispatched(check, lookup));
-    if (command === 'plan' && lookup.kind === 'there')
-      findings.push(...suggestWorkflowImprovements(check, lookup.file, github));
+    checkWorkflowCanBeDispatched(check, lookup, report);
+    if (command === 'plan' && lookup.kind === 'there') suggestWorkflowImprovements(check, lookup.file, github, report);
   }
   return skipBrokenWorkflowsOnRollback(command, planned, findings);
 };
@@ -89,47 +98,39 @@ const skipBrokenWorkflowsOnRollback = (
   };
 };
 
-const NO_TOKEN_FINDING = createFinding('workflow-no-token', {
-  where: 'checks',
-  message: 'Starting a workflow requires a token, but `github-token` is empty.',
-  advice: "Remove `github-token` to use the job's own token.",
-});
-
-const buildWorkflowPermissionFinding = (reason: string): Finding =>
-  createFinding('workflow-permission', {
-    where: 'checks',
-    message: `The job's token is not allowed to start workflows: ${reason}`,
-    advice: "Add `actions: write` to the job's existing `permissions`.",
-  });
-
-const checkWorkflowCanBeDispatched = ({ file }: WorkflowCheck, lookup: WorkflowLookupResult): readonly Finding[] => {
+const checkWorkflowCanBeDispatched = (
+  { file }: WorkflowCheck,
+  lookup: WorkflowLookupResult,
+  report: ReportFinding,
+): void => {
   const where = getWorkflowPath(file);
   if (lookup.kind === 'missing') {
     const message = `The workflow is not on the default branch, so GitHub cannot dispatch it.${formatWorkflowSuggestion(file, lookup.others)}`;
     const advice = 'Merge it into the default branch first, or use an existing workflow.';
-    return [createFinding('workflow-missing', { where, message, advice })];
+    report('workflow-missing', { where, message, advice });
+    return;
   }
   if (lookup.kind === 'unknown') {
     if (lookup.ref === null) {
       const message = `Could not determine which branch the workflow would run on: ${lookup.why}`;
-      return [createFinding('workflow-ref-unknown', { where, message, advice: 'Re-run the job.' })];
+      report('workflow-ref-unknown', { where, message, advice: 'Re-run the job.' });
+    } else {
+      const message = `Could not check whether the workflow can be started: ${lookup.why}`;
+      report('workflow-unchecked', { where, message });
     }
-    const message = `Could not check whether the workflow can be started: ${lookup.why}`;
-    return [createFinding('workflow-unchecked', { where, message })];
+    return;
   }
-  const findings: Finding[] = [];
   if (lookup.isDisabled) {
     const advice = "Enable it in the repository's Actions tab.";
-    findings.push(createFinding('workflow-disabled', { where, message: 'The workflow is disabled.', advice }));
+    report('workflow-disabled', { where, message: 'The workflow is disabled.', advice });
   }
   if (lookup.file === null) {
     const message = 'The workflow file could not be read, so its trigger and inputs were not checked.';
     const advice = "Add `contents: read` to the job's `permissions`.";
-    findings.push(createFinding('workflow-unchecked', { where, message, advice }));
+    report('workflow-unchecked', { where, message, advice });
   } else {
-    findings.push(...checkDispatchTrigger(lookup.file, lookup.ref, where));
+    checkDispatchTrigger(lookup.file, lookup.ref, where, report);
   }
-  return findings;
 };
 
 const formatWorkflowSuggestion = (file: string, existingFiles: readonly string[]): string => {
@@ -138,52 +139,42 @@ const formatWorkflowSuggestion = (file: string, existingFiles: readonly string[]
   return existingFiles.length === 0 ? '' : ` Available workflows: ${formatNameList(existingFiles)}.`;
 };
 
-const checkDispatchTrigger = ({ inputs }: WorkflowFile, ref: string, where: string): readonly Finding[] => {
-  if (inputs === null)
-    return [
-      createFinding('workflow-no-dispatch', {
-        where,
-        message: `The workflow has no \`workflow_dispatch\` trigger on \`${ref}\`.`,
-        advice: 'Add `workflow_dispatch:` under `on:`.',
-      }),
-    ];
+const checkDispatchTrigger = ({ inputs }: WorkflowFile, ref: string, where: string, report: ReportFinding): void => {
+  if (inputs === null) {
+    const message = `The workflow has no \`workflow_dispatch\` trigger on \`${ref}\`.`;
+    report('workflow-no-dispatch', { where, message, advice: 'Add `workflow_dispatch:` under `on:`.' });
+    return;
+  }
   const unprovidedInputs = inputs
     .filter(({ name, isNeeded }) => isNeeded && !PROVIDED_INPUT_NAMES.includes(name))
     .map(({ name }) => name);
-  if (unprovidedInputs.length === 0) return [];
+  if (unprovidedInputs.length === 0) return;
   const message = `The workflow requires inputs that a rollout does not provide: ${unprovidedInputs.join(', ')}. A rollout provides ${PROVIDED_INPUT_NAMES.join(', ')}.`;
-  return [
-    createFinding('workflow-required-inputs', {
-      where,
-      message,
-      advice: 'Give them a `default`, or remove `required: true`.',
-    }),
-  ];
+  report('workflow-required-inputs', { where, message, advice: 'Give them a `default`, or remove `required: true`.' });
 };
 
 /**
- * Returns hints for `command: plan` about a workflow's inputs and `run-name`. None of them prevents the workflow from
+ * Reports hints for `command: plan` about a workflow's inputs and `run-name`. None of them prevents the workflow from
  * starting.
  */
 const suggestWorkflowImprovements = (
   { file }: WorkflowCheck,
   workflowFile: WorkflowFile | null,
   github: Workflows,
-): readonly Finding[] => {
-  if (workflowFile === null || workflowFile.inputs === null) return [];
+  report: ReportFinding,
+): void => {
+  if (workflowFile === null || workflowFile.inputs === null) return;
   const names = workflowFile.inputs.map(({ name }) => name);
-  const findings: Finding[] = [];
   if (!names.some((name) => PROVIDED_INPUT_NAMES.includes(name))) {
     const message = 'The workflow has no input that identifies the canary or its weight.';
     const advice = `Declare the \`inputs\` that it needs: ${PROVIDED_INPUT_NAMES.join(', ')}.`;
-    findings.push(createFinding('workflow-no-inputs', { where: getWorkflowPath(file), message, advice }));
+    report('workflow-no-inputs', { where: getWorkflowPath(file), message, advice });
   }
   const hasCheckIdInRunName = names.includes('check-id') && /inputs\.check-id\b/.test(workflowFile.runName);
   if (github.needsRunName && !hasCheckIdInRunName) {
     const message =
       'GitHub Enterprise Server 3.19 and earlier do not return the ID of a dispatched run, so the run can only be found by name.';
     const advice = 'Declare the `check-id` input, and include it in `run-name`.';
-    findings.push(createFinding('workflow-run-name', { where: getWorkflowPath(file), message, advice }));
+    report('workflow-run-name', { where: getWorkflowPath(file), message, advice });
   }
-  return findings;
 };

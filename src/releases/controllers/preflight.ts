@@ -1,5 +1,5 @@
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
-import { createFinding, type Finding, hasErrors } from '../../base/findings/finding.ts';
+import { createFinding, type Finding, hasErrors, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
 import { formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
 import { describeManagingTool } from '../../base/kube/objects/owner.ts';
 import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
@@ -53,27 +53,23 @@ const checkControllerCompatibility = (
   { spec }: ControllerReleaseInput,
   snapshot: ControllerPoll,
   { holder, images }: ReleaseVersion,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const where = formatObjectRef(snapshot.ref);
-  const findings: Finding[] = [];
   const untilProblem = explainUnreachableUntilWeight(snapshot, spec.conduct.until);
   if (untilProblem !== null) {
     const advice = 'Use one of those weights, or `promotion`';
-    findings.push(createFinding('controller-until-weight', { where: 'until', message: untilProblem, advice }));
+    report('controller-until-weight', { where: 'until', message: untilProblem, advice });
   }
 
   if (spec.judgement.pods !== undefined) {
     const message = `${snapshot.controller.title} already monitors the pods of ${where}, so \`preset: pods\` is not supported`;
-    findings.push(
-      createFinding('controller-pods-preset', { where: 'metrics', message, advice: 'Remove `preset: pods`' }),
-    );
+    report('controller-pods-preset', { where: 'metrics', message, advice: 'Remove `preset: pods`' });
   }
 
   if (spec.judgement.logs !== undefined) {
     const message = `${snapshot.controller.title} runs the release of ${where}, where \`preset: logs\` is not supported`;
-    findings.push(
-      createFinding('controller-logs-preset', { where: 'metrics', message, advice: 'Remove `preset: logs`' }),
-    );
+    report('controller-logs-preset', { where: 'metrics', message, advice: 'Remove `preset: logs`' });
   }
 
   const previousNote = readControllerReleaseNote(snapshot.object);
@@ -83,9 +79,8 @@ const checkControllerCompatibility = (
   const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
   if (isPaused && !isPausedByAction && !podTemplateMatchesRevision(holder, { images, mark: null })) {
     const message = `${where} is paused or suspended, so nothing would be released`;
-    findings.push(createFinding('controller-paused', { where, message, advice: 'Resume it, then re-run the job' }));
+    report('controller-paused', { where, message, advice: 'Resume it, then re-run the job' });
   }
-  return findings;
 };
 
 /**
@@ -96,7 +91,8 @@ const dryRunTemplateWrite = async (
   input: ControllerReleaseInput,
   snapshot: ControllerPoll,
   version: ReleaseVersion,
-): Promise<Pick<ControllerPreflight, 'isTemplateApplied' | 'findings'> & Pick<ReleaseNote, 'configChanges'>> => {
+  report: ReportFinding,
+): Promise<Pick<ControllerPreflight, 'isTemplateApplied'> & Pick<ReleaseNote, 'configChanges'>> => {
   const { cluster, spec } = input;
   const { holder, images, owner, template } = version;
   const liveTemplate = parseDeployment(holder).template;
@@ -105,39 +101,32 @@ const dryRunTemplateWrite = async (
     const isAlreadyStable =
       isTemplateApplied && podTemplateMatchesRevision(findVersionPodOwner(snapshot, 'stable'), { images, mark: null });
     if (
-      !isAlreadyStable ||
-      spec.manifest === null ||
-      listPathsDifferingFromManifest(liveTemplate, template, '').length === 0
-    )
-      return { isTemplateApplied, findings: [] };
-    const message = `${describeManagingTool(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
-    return {
-      isTemplateApplied,
-      findings: [
-        createFinding('controller-manifest-same-images', {
-          where: spec.manifest.file,
-          message,
-          advice: 'Run the action only for releases that change an image',
-        }),
-      ],
-    };
+      isAlreadyStable &&
+      spec.manifest !== null &&
+      listPathsDifferingFromManifest(liveTemplate, template, '').length > 0
+    ) {
+      const message = `${describeManagingTool(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
+      const advice = 'Run the action only for releases that change an image';
+      report('controller-manifest-same-images', { where: spec.manifest.file, message, advice });
+    }
+    return { isTemplateApplied };
   }
   const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(holder));
   const response = await cluster.send(write, { dryRun: true, signal: createApiCallTimeout() });
-  if (response.kind !== 'ok')
-    return {
-      isTemplateApplied: false,
-      findings: [toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server)],
-    };
+  if (response.kind !== 'ok') {
+    const rejection = toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server);
+    report(rejection.rule, rejection);
+    return { isTemplateApplied: false };
+  }
   const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: createApiCallTimeout() };
   const newTemplate = parseDeployment(response.value).template;
   const isTemplateApplied = areTemplatesSameVersion(newTemplate, liveTemplate);
-  if (spec.manifest === null) return { isTemplateApplied, findings: [] };
+  if (spec.manifest === null) return { isTemplateApplied };
+  await checkPodTemplate(request, toJson(template), report);
   // During and after a failed release, the live template is not stable's, so a comparison would name the wrong keys.
   const isLiveTemplateStable = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoted';
   return {
     isTemplateApplied,
-    findings: await checkPodTemplate(request, toJson(template)),
     configChanges: isLiveTemplateStable
       ? await findConfigChanges(request, liveTemplate, newTemplate)
       : collectConfigChanges([]),
@@ -182,27 +171,28 @@ export const runControllerPreflight = async (
     return { kind: 'rejected', findings: [finding] };
   }
 
-  const version = resolveReleaseVersion(spec, snapshot, holder);
+  const versionFindings: Finding[] = [];
+  const version = resolveReleaseVersion(spec, snapshot, holder, reportTo(versionFindings));
   const startsRelease = version.owner === null;
   const permissions = [
     ...listControllerPermissions(snapshot, { starts: startsRelease, steers: startsRelease || spec.metrics.length > 0 }),
     ...input.sourcePermissions,
   ];
-  const rbacFindings = await checkRbacPermissions(cluster, permissions, snapshot.ref.namespace, createApiCallTimeout());
-  const earlyFindings = [
-    ...obstacles,
-    ...version.findings,
-    ...checkControllerCompatibility(input, snapshot, version),
-    ...rbacFindings,
-  ];
+  const earlyFindings = [...obstacles, ...versionFindings];
+  checkControllerCompatibility(input, snapshot, version, reportTo(earlyFindings));
+  earlyFindings.push(
+    ...(await checkRbacPermissions(cluster, permissions, snapshot.ref.namespace, createApiCallTimeout())),
+  );
   if (hasErrors(earlyFindings))
     return { kind: 'rejected', findings: withoutAllowedWarnings(earlyFindings, spec.surroundings.allow) };
 
-  const {
-    isTemplateApplied,
-    findings: writeFindings,
-    configChanges,
-  } = await dryRunTemplateWrite(input, snapshot, version);
+  const writeFindings: Finding[] = [];
+  const { isTemplateApplied, configChanges } = await dryRunTemplateWrite(
+    input,
+    snapshot,
+    version,
+    reportTo(writeFindings),
+  );
   const revision = { ...readCurrentRevision(snapshot), images: version.images };
   if (
     isTemplateApplied &&
@@ -215,7 +205,7 @@ export const runControllerPreflight = async (
       spec.manifest,
       createApiCallTimeout(),
     );
-    return { kind: 'unchanged', snapshot, left: [...version.findings, ...otherChanges] };
+    return { kind: 'unchanged', snapshot, left: [...versionFindings, ...otherChanges] };
   }
 
   const analysis = await prepareMetricAnalysis(input, snapshot, {

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import { createFinding, type Finding, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
 import { DEPLOYMENT, formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
 import type { ReleaseNote } from '../../base/model/external-note.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
@@ -77,18 +77,13 @@ const checkMetricSeparatesVersions = (
   metric: MetricSpec,
   target: Target,
   snapshot: ControllerPoll,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const query = getMainMetricQuery(metric);
   const selectsByName = findPlaceholders(query).some(({ name }) => name === 'deployment' || name === 'service');
-  if (!selectsByName || canQuerySeparateVersions(query, target)) return [];
+  if (!selectsByName || canQuerySeparateVersions(query, target)) return;
   const message = `The query would count canary and stable together, because they share that name under ${formatObjectRef(snapshot.ref)}`;
-  return [
-    createFinding('controller-query-selector', {
-      where: `metric "${metric.name}"`,
-      message,
-      advice: 'Select by `{{pods}}`',
-    }),
-  ];
+  report('controller-query-selector', { where: `metric "${metric.name}"`, message, advice: 'Select by `{{pods}}`' });
 };
 
 /**
@@ -132,12 +127,10 @@ export const prepareMetricAnalysis = async (
   });
   if (!planResult.ok) return { note, findings: [planResult.problem] };
   const { metrics, judgement, timings, conduct, ahead } = planResult.value.plan;
+  const findings = [...metricsResult.findings];
+  for (const metric of metrics) checkMetricSeparatesVersions(metric, target, snapshot, reportTo(findings));
   return {
     note: { ...note, metrics, judgement, timings, conduct, ...(ahead && { ahead }) },
-    findings: [
-      ...metricsResult.findings,
-      ...metrics.flatMap((metric) => checkMetricSeparatesVersions(metric, target, snapshot)),
-      ...planResult.value.findings,
-    ],
+    findings: [...findings, ...planResult.value.findings],
   };
 };

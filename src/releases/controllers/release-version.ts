@@ -1,15 +1,16 @@
 // Builds the pod template of the version to release, and the patch that writes it.
 
-import { createFinding, type Finding } from '../../base/findings/finding.ts';
+import type { ReportFinding } from '../../base/findings/finding.ts';
 import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
 import { getManifestPodTemplate } from '../../base/kube/objects/manifest.ts';
 import { formatObjectRef, type KubeObject, type WriteRequest } from '../../base/kube/objects/objects.ts';
 import { findManagingTool, type ManagingTool } from '../../base/kube/objects/owner.ts';
 import { REVISION_ANNOTATION } from '../../base/model/external-note.ts';
+import type { ContainerImage } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { asRecord, type UnknownRecord } from '../../base/util/shape.ts';
 import { asRecordArray, omitKeys, parseDeployment, toJson } from '../../core/workloads/deployment/read/shape.ts';
-import { assignImagesToContainers, type ImageChoice } from '../../core/workloads/deployment/version/images.ts';
+import { assignImagesToContainers } from '../../core/workloads/deployment/version/images.ts';
 import {
   checkManifestAgainstCluster,
   withStableRestartMarkers,
@@ -18,14 +19,15 @@ import { listPodTemplateImages } from './adapters/shared.ts';
 import type { ControllerPoll } from './context.ts';
 
 /** The version to release, together with the object that holds its pod template. */
-export interface ReleaseVersion extends ImageChoice {
+export interface ReleaseVersion {
+  readonly images: readonly ContainerImage[];
   readonly holder: KubeObject;
   readonly template: UnknownRecord;
   /** The GitOps tool that would revert the pod template, or null if the action may write it. */
   readonly owner: ManagingTool | null;
 }
 
-const withContainerImages = (template: UnknownRecord, images: ImageChoice['images']): UnknownRecord => {
+const withContainerImages = (template: UnknownRecord, images: readonly ContainerImage[]): UnknownRecord => {
   const spec = asRecord(template['spec']);
   const withNewImage = (containerSpec: UnknownRecord): UnknownRecord => ({
     ...containerSpec,
@@ -39,10 +41,12 @@ const withContainerImages = (template: UnknownRecord, images: ImageChoice['image
 };
 
 export const resolveReleaseVersion = (
-  { images, manifest }: Spec,
+  spec: Spec,
   snapshot: ControllerPoll,
   holder: KubeObject,
+  report: ReportFinding,
 ): ReleaseVersion => {
+  const { manifest } = spec;
   const liveState = parseDeployment(holder);
   const ref = snapshot.controller.getTemplateOwner(snapshot);
   const managingTool = findManagingTool(holder, [['spec', 'template']]);
@@ -50,23 +54,20 @@ export const resolveReleaseVersion = (
   // until its next upgrade.
   const owner = managingTool?.tool === 'helm' ? null : managingTool;
   if (manifest === null) {
-    const imageChoice = assignImagesToContainers({ ...liveState, title: ref.kind }, images);
-    return { ...imageChoice, holder, owner, template: withContainerImages(liveState.template, imageChoice.images) };
+    const images = assignImagesToContainers({ ...liveState, title: ref.kind }, spec.images, report);
+    return { images, holder, owner, template: withContainerImages(liveState.template, images) };
   }
   const template = withStableRestartMarkers(getManifestPodTemplate(manifest), liveState);
-  const findings: Finding[] = [];
   if (manifest.deployment['kind'] === ref.kind) {
-    findings.push(...checkManifestAgainstCluster(manifest, liveState, ref.namespace));
+    checkManifestAgainstCluster(manifest, liveState, ref.namespace, report);
   } else {
-    findings.push(
-      createFinding('controller-manifest-kind', {
-        where: `${manifest.file}:${manifest.places.deployment.line}`,
-        message: `The pod template is defined in ${formatObjectRef(ref)}`,
-        advice: `Use a manifest that contains that ${ref.kind}`,
-      }),
-    );
+    report('controller-manifest-kind', {
+      where: `${manifest.file}:${manifest.places.deployment.line}`,
+      message: `The pod template is defined in ${formatObjectRef(ref)}`,
+      advice: `Use a manifest that contains that ${ref.kind}`,
+    });
   }
-  return { holder, owner, template, findings, images: listPodTemplateImages({ ...holder, spec: { template } }) };
+  return { holder, owner, template, images: listPodTemplateImages({ ...holder, spec: { template } }) };
 };
 
 /**

@@ -184,7 +184,8 @@ const writePodTemplate = async (
   const requests: WriteRequest[] = [];
   if (previousNote !== null && listActiveCommands(previousNote).includes('promote'))
     requests.push(...snapshot.controller.undo(snapshot, 'promote'));
-  const version = resolveReleaseVersion(input.spec, snapshot, templateObject);
+  // Pre-flight has already reported the findings about this version.
+  const version = resolveReleaseVersion(input.spec, snapshot, templateObject, () => {});
   requests.push(buildPodTemplatePatch(snapshot, version, revision.mark));
   const writeProblem = await sendRequestsInOrder(input, requests);
   if (writeProblem === null) return null;

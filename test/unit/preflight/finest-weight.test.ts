@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { nginxRouter } from '../../../src/adapters/routers/nginx/nginx.ts';
 import { openshiftRouter } from '../../../src/adapters/routers/openshift.ts';
+import { type Finding, reportTo } from '../../../src/base/findings/finding.ts';
 import type { KubeObject } from '../../../src/base/kube/objects/objects.ts';
 import type { StepSpec } from '../../../src/base/model/spec.ts';
 import { resolveWeightGranularity } from '../../../src/preflight/weight-granularity.ts';
@@ -53,11 +54,13 @@ const resolveNginxGranularity = async (
     steps: weights.map(buildStep),
     surroundings: { allow, copy: [], promoteAt: 'all-traffic' },
   });
-  const { abilities, findings } = await resolveWeightGranularity(
+  const findings: Finding[] = [];
+  const abilities = await resolveWeightGranularity(
     { cluster, spec, signal: createUnabortedSignal() },
     nginxRouter,
     target,
     cache,
+    reportTo(findings),
   );
   return { granularity: abilities.granularity, findings, asked: requestedResources };
 };
@@ -104,15 +107,14 @@ test('reads no IngressClass and reports nothing for whole-percent weights', asyn
 test('keeps the declared granularity of a router without a controller-specific limit', async () => {
   const spec = buildTestSpec({ steps: [buildStep(50)] });
 
-  expect(
-    await resolveWeightGranularity(
-      { cluster: createFakeCluster(), spec, signal: createUnabortedSignal() },
-      openshiftRouter,
-      target,
-      cache,
-    ),
-  ).toEqual({
-    abilities: openshiftRouter.abilities,
-    findings: [],
-  });
+  const findings: Finding[] = [];
+  const abilities = await resolveWeightGranularity(
+    { cluster: createFakeCluster(), spec, signal: createUnabortedSignal() },
+    openshiftRouter,
+    target,
+    cache,
+    reportTo(findings),
+  );
+
+  expect({ abilities, findings }).toEqual({ abilities: openshiftRouter.abilities, findings: [] });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { routers } from '../../../src/adapters/routers/index.ts';
+import { type Finding, reportTo } from '../../../src/base/findings/finding.ts';
 import type { Cohort } from '../../../src/base/model/traffic.ts';
 import { applyPreviewMirrorAndStickyInputs } from '../../../src/preflight/preview.ts';
 import { buildRouterTarget } from '../adapters/routers/routes.ts';
@@ -21,7 +22,8 @@ const checkPreviewOrMirror = (
   const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const spec = mirror === undefined ? { preview: cohort } : { mirror };
-  return applyPreviewMirrorAndStickyInputs(
+  const findings: Finding[] = [];
+  const result = applyPreviewMirrorAndStickyInputs(
     buildRouterTarget([], target),
     {
       ...spec,
@@ -31,7 +33,9 @@ const checkPreviewOrMirror = (
     },
     router,
     routers,
+    reportTo(findings),
   );
+  return { target: result, findings };
 };
 
 describe('pre-flight checks for `preview`', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { type Finding, reportTo } from '../../../src/base/findings/finding.ts';
 import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../../src/base/kube/objects/objects.ts';
 import type { ManifestObject } from '../../../src/base/model/spec.ts';
 import { checkPodTemplate } from '../../../src/preflight/validate-references.ts';
@@ -37,7 +38,8 @@ const runTemplateCheck = async (
 ) => {
   const manifest = others === null ? null : buildTestManifest({}, { others });
   const input = { cluster, spec: { manifest }, namespace: 'shop', signal: createUnabortedSignal() };
-  const findings = await checkPodTemplate(input, template as never);
+  const findings: Finding[] = [];
+  await checkPodTemplate(input, template as never, reportTo(findings));
   return findings.map(
     ({ rule, severity, code, message, advice }) => `${severity} ${code}: ${rule} ${message} (${advice})`,
   );

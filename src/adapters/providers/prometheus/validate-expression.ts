@@ -90,11 +90,8 @@ export const checkExpressionQuery = async (
   const where = formatMetricFindingLocation(query);
   const isAboveMax = value > (query.limits?.max ?? value);
   for (const { selector, matchedSeries } of selectorResults) {
-    for (const finding of checkMatcherExcludesFailures(where, selector.text, matchedSeries))
-      report(finding.rule, finding);
-    if (isAboveMax)
-      for (const finding of checkMatcherExcludesSuccesses(where, selector.text, matchedSeries))
-        report(finding.rule, finding);
+    checkMatcherExcludesFailures(where, selector.text, matchedSeries, report);
+    if (isAboveMax) checkMatcherExcludesSuccesses(where, selector.text, matchedSeries, report);
   }
   return { notices: hiddenDiagnosis.notices, rawSeries };
 };

@@ -1,4 +1,4 @@
-import { type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
+import { collectFindings, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import { buildRangeQuery, listQuerySelectors } from '../../../base/promql/selectors.ts';
@@ -43,7 +43,9 @@ export const checkPrometheusQueries = async (
   const results = await Promise.all(queries.map((query) => checkPrometheusQuery(runQuery, query, signal)));
   const intervals = results.flatMap(({ rawSeries }) => estimateScrapeInterval(rawSeries) ?? []);
   const bucketFindings = queries.flatMap((query, index) =>
-    checkThresholdAboveLastBucket(query, results[index]?.rawSeries ?? [], queries.length === 1),
+    collectFindings((report) =>
+      checkThresholdAboveLastBucket(query, results[index]?.rawSeries ?? [], queries.length === 1, report),
+    ),
   );
   return {
     findings: deduplicateFindings([...results.flatMap(({ findings }) => findings), ...bucketFindings]),
@@ -73,7 +75,8 @@ const checkPrometheusQuery = async (
     );
     return { ...result, findings, rawSeries: [...result.rawSeries, ...(targetSeries ?? [])] };
   }
-  return { ...result, findings: [...findings, ...checkRecordedRatesUsedAsCounters(query)] };
+  checkRecordedRatesUsedAsCounters(query, reportTo(findings));
+  return { ...result, findings };
 };
 
 const checkQueryByKind = (

@@ -1,5 +1,5 @@
 import { closest } from 'fastest-levenshtein';
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { collectFindings, createFinding, type Finding } from '../../../base/findings/finding.ts';
 import { type CompiledSelector, toHistogramSumSelector } from '../../../base/promql/selectors.ts';
 import {
   checkEmptySelector,
@@ -73,7 +73,10 @@ export const discoverMetricOnPods = async (
   return {
     metric,
     isExposed,
-    findings: [...checkGaugesUsedAsCounters(query, createGaugeDetector(round.readings)), ...findings],
+    findings: [
+      ...collectFindings((report) => checkGaugesUsedAsCounters(query, createGaugeDetector(round.readings), report)),
+      ...findings,
+    ],
     notices,
   };
 };

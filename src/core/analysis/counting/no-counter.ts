@@ -1,5 +1,5 @@
 // Detects series that are not counters, or that mix the counters of several workers.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 
 /** The points of this many Prometheus replicas may alternate in one pod's series, each replica with its own clock. */
@@ -78,10 +78,10 @@ const hasUnexplainedCounterDrops = ({ points }: Series): boolean =>
   });
 
 /** Detects worker processes that share one metrics port, where each scrape returns the counters of only one worker. */
-export const checkMultiWorkerCounters = (where: string, history: Sample | null): Finding | null => {
-  if (history?.kind !== 'counters' || findNonCounterSelectorKey(history) !== null) return null;
-  if (!history.requests.some(hasUnexplainedCounterDrops)) return null;
-  return createFinding('counter-several-workers', {
+export const checkMultiWorkerCounters = (where: string, history: Sample | null, report: ReportFinding): void => {
+  if (history?.kind !== 'counters' || findNonCounterSelectorKey(history) !== null) return;
+  if (!history.requests.some(hasUnexplainedCounterDrops)) return;
+  report('counter-several-workers', {
     where,
     message:
       "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import type { RequestCounts } from '../../../base/model/metric.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
@@ -16,15 +16,19 @@ const NEARLY_ALL_RATIO = 0.9;
  * successes, or is swapped with `requests`. A canary that fails every request would look no worse than stable.
  * `history` covers stable's last minutes, and is null if unavailable.
  */
-export const checkForNearlyAllRequestsFailing = (where: string, history: Sample | null): Finding | null => {
-  if (history?.kind !== 'counters') return null;
+export const checkForNearlyAllRequestsFailing = (
+  where: string,
+  history: Sample | null,
+  report: ReportFinding,
+): void => {
+  if (history?.kind !== 'counters') return;
   const { requests, failures } = sumCounterSample(history);
-  if (Math.max(requests, failures) < MIN_REQUESTS_FOR_CHECK || failures < NEARLY_ALL_RATIO * requests) return null;
+  if (Math.max(requests, failures) < MIN_REQUESTS_FOR_CHECK || failures < NEARLY_ALL_RATIO * requests) return;
   const hasMoreFailuresThanRequests = failures > requests / NEARLY_ALL_RATIO;
   const numbers = hasMoreFailuresThanRequests
     ? `more failures (${formatCount(failures)}) than requests (${formatCount(requests)})`
     : `an error rate of ${formatRate(failures, requests)}`;
-  return createFinding('counter-all-failures', {
+  report('counter-all-failures', {
     where,
     message: `With these selectors, stable has ${numbers}. No canary could do worse, so the metric would never fail.`,
     advice: hasMoreFailuresThanRequests

@@ -1,5 +1,5 @@
 // Warns about a plan whose canary cannot get enough requests for the analysis.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../../../base/util/format.ts';
@@ -22,21 +22,21 @@ type PlanSpec = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs' | 'load'>;
  * Reports a plan that cannot get its minimum requests at stable's traffic. The rollout would wait for them, and then be
  * rolled back for lack of data. `history` covers stable's last minutes, and is null if unavailable.
  */
-export const checkTrafficIsSufficient = (where: string, history: Sample | null, spec: PlanSpec): Finding | null => {
+export const checkTrafficIsSufficient = (
+  where: string,
+  history: Sample | null,
+  spec: PlanSpec,
+  report: ReportFinding,
+): void => {
   const rate = computeHistoricalRequestRate(history);
-  if (rate === null) return null;
+  if (rate === null) return;
   const shortage =
     spec.judgement.isPerStep === true
       ? describeStepTrafficShortage(rate, spec)
       : describeRolloutTrafficShortage(rate, spec);
-  return shortage === null
-    ? null
-    : createFinding('metrics-low-traffic', {
-        where,
-        message: shortage.message,
-        advice: appendGeneratedLoadAdvice(shortage.advice, spec),
-        cannotSucceed: true,
-      });
+  if (shortage === null) return;
+  const advice = appendGeneratedLoadAdvice(shortage.advice, spec);
+  report('metrics-low-traffic', { where, message: shortage.message, advice, cannotSucceed: true });
 };
 
 /**

@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../../base/model/default-weights.ts';
 import { hasRelativeThreshold, type MetricSpec } from '../../../base/model/metric-spec.ts';
 import type {
@@ -85,11 +85,6 @@ const MIN_POLL_INTERVAL_MS: Ms = 5_000;
 /** The default time for which each weight after the last step is analysed. Short intervals shorten it. */
 const MAX_RETURN_MS: Ms = 5_000;
 
-interface StepsWithFindings {
-  readonly steps: readonly PlannedStep[];
-  readonly findings: readonly Finding[];
-}
-
 export interface PlanWithFindings {
   readonly plan: Plan;
   readonly findings: readonly Finding[];
@@ -100,7 +95,9 @@ export interface PlanWithFindings {
  * example because there are too few pods.
  */
 export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWithFindings, Finding> => {
-  const steps = planRolloutSteps(spec, inputs);
+  const findings: Finding[] = [];
+  const report = reportTo(findings);
+  const steps = planRolloutSteps(spec, inputs, report);
   if (!steps.ok) return steps;
   const comparisonFinding = checkStableHasTrafficToCompare(
     spec.steps,
@@ -112,7 +109,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     target: inputs.target,
     run: inputs.run,
     abilities: inputs.abilities,
-    steps: steps.value.steps,
+    steps: steps.value,
     metrics: inputs.metrics,
     fromImages: inputs.fromImages,
     stableReplicas: inputs.stableReplicas,
@@ -134,10 +131,9 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
   };
   const timeoutFinding = checkTimeoutCoversProviderDelay(plan);
   if (timeoutFinding !== null) return problem(timeoutFinding);
-  return ok({
-    plan,
-    findings: [...steps.value.findings, ...checkFixedCanarySize(plan), ...checkScrapeInterval(inputs)],
-  });
+  checkFixedCanarySize(plan, report);
+  checkScrapeInterval(inputs, report);
+  return ok({ plan, findings });
 };
 
 /**
@@ -148,11 +144,8 @@ const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
   const neededMs = plan.steps.reduce((total, _, index) => total + computeMinStepDuration(plan, index) + slackMs, 0);
   if (slackMs === 0 || neededMs < plan.timings.timeoutMs) return null;
   const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(neededMs)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
-  return createFinding('timeout-too-short-for-provider', {
-    where: 'timeout',
-    message,
-    advice: 'Raise `timeout`, or use fewer weights',
-  });
+  const advice = 'Raise `timeout`, or use fewer weights';
+  return createFinding('timeout-too-short-for-provider', { where: 'timeout', message, advice });
 };
 
 /**
@@ -164,25 +157,23 @@ const checkStableHasTrafficToCompare = (
   metrics: readonly MetricSpec[],
   hasBaseline: boolean,
 ): Finding | null => {
-  const buildNoBaselineFinding = (message: string, advice: string): Finding =>
-    createFinding('weights-without-baseline', { where: 'weights', message, advice });
   const relativeMetric = metrics.find(
     (metric) => metric.kind === 'measured' && hasRelativeThreshold(metric) && !metric.dryRun,
   );
   if (relativeMetric !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
-    return buildNoBaselineFinding(
-      `Metric ${relativeMetric.name} has a threshold relative to stable, but stable gets no traffic at 100%`,
-      hasBaseline ? 'Use an absolute threshold (`min` or `max`)' : 'Keep the weights below 100, or use `max`',
-    );
+    const message = `Metric ${relativeMetric.name} has a threshold relative to stable, but stable gets no traffic at 100%`;
+    const advice = hasBaseline
+      ? 'Use an absolute threshold (`min` or `max`)'
+      : 'Keep the weights below 100, or use `max`';
+    return createFinding('weights-without-baseline', { where: 'weights', message, advice });
   }
   const countedMetric = metrics.find((metric) => metric.kind !== 'measured' && !metric.dryRun);
   // With `route: selector`, a first weight of 100% is allowed, because the step at weight 0 before it measures stable's
   // baseline.
   if (countedMetric !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
-    return buildNoBaselineFinding(
-      `The first weight is 100%, so metric ${countedMetric.name} has no stable traffic to compare with`,
-      'Start with a small weight',
-    );
+    const message = `The first weight is 100%, so metric ${countedMetric.name} has no stable traffic to compare with`;
+    const advice = 'Start with a small weight';
+    return createFinding('weights-without-baseline', { where: 'weights', message, advice });
   }
   return null;
 };
@@ -197,10 +188,11 @@ export const roundToRouterWeight = (weight: BasisPoints, granularity: BasisPoint
   return weight >= ALL_TRAFFIC ? ALL_TRAFFIC : Math.min(Math.max(nearest, granularity), ALL_TRAFFIC - granularity);
 };
 
-const planRolloutSteps = (spec: Spec, inputs: PlanInputs): Result<StepsWithFindings, Finding> => {
-  if (inputs.abilities.unit === 'pods') return planReplicaSteps(spec, inputs);
-  const steps = planWeightedSteps(spec, inputs).map((step) => withConfiguredCanarySize(step, spec));
-  return ok({ steps, findings: [] });
+type StepsResult = Result<readonly PlannedStep[], Finding>;
+
+const planRolloutSteps = (spec: Spec, inputs: PlanInputs, report: ReportFinding): StepsResult => {
+  if (inputs.abilities.unit === 'pods') return planReplicaSteps(spec, inputs, report);
+  return ok(planWeightedSteps(spec, inputs).map((step) => withConfiguredCanarySize(step, spec)));
 };
 
 const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs): readonly PlannedStep[] => {
@@ -246,25 +238,19 @@ const withConfiguredCanarySize = (step: PlannedStep, { canarySize }: Spec): Plan
     : { ...step, canaryReplicas: Math.max(step.canaryReplicas, canarySize.replicas) };
 };
 
-const checkFixedCanarySize = ({ steps, stableReplicas }: Plan): readonly Finding[] => {
+const checkFixedCanarySize = ({ steps, stableReplicas }: Plan, report: ReportFinding): void => {
   const lastFixedStep = steps.findLast(({ isFixedSize }) => isFixedSize);
   const neededPods = Math.ceil(((lastFixedStep?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
-  if (lastFixedStep === undefined || neededPods <= lastFixedStep.canaryReplicas) return [];
+  if (lastFixedStep === undefined || neededPods <= lastFixedStep.canaryReplicas) return;
   const message = `At ${formatWeight(lastFixedStep.weight)} the canary needs ${neededPods} pods to match the load on stable's pods, and \`canary-replicas\` is ${lastFixedStep.canaryReplicas}`;
-  return [
-    createFinding('canary-undersized', {
-      where: 'canary-replicas',
-      message,
-      advice: 'Raise it, or use `min-canary-replicas`',
-    }),
-  ];
+  report('canary-undersized', { where: 'canary-replicas', message, advice: 'Raise it, or use `min-canary-replicas`' });
 };
 
 /**
  * Plans the steps for `route: replicas`. Steps that need the same number of pods are merged, and default weights above
  * 50% are left out.
  */
-const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<StepsWithFindings, Finding> => {
+const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs, report: ReportFinding): StepsResult => {
   const isDefault = JSON.stringify(spec.steps.map(({ weight }) => weight)) === JSON.stringify(DEFAULT_WEIGHTS);
   const configuredSteps: readonly StepSpec[] = isDefault
     ? spec.steps.filter(({ weight }) => DEFAULT_REPLICA_WEIGHTS.includes(weight))
@@ -289,28 +275,21 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<St
     );
     return { asked: configuredWeight, weight, intervalMs, canaryReplicas, approval };
   });
-  const mergeFindings = replicaSteps.value
-    .filter(({ merged }) => merged.length > 0)
-    .map((step) => {
-      const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
-      return createFinding('weights-merged', { where: 'weights', message });
-    });
-  return ok({ steps, findings: mergeFindings });
+  for (const step of replicaSteps.value) {
+    if (step.merged.length === 0) continue;
+    const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
+    report('weights-merged', { where: 'weights', message });
+  }
+  return ok(steps);
 };
 
-const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: PlanInputs): readonly Finding[] => {
+const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: PlanInputs, report: ReportFinding): void => {
   // The measured scrape interval is rounded to seconds, because scrapes come a few milliseconds late, and an interval
   // of 15s must not count as longer than 15s.
   const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
-  if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return [];
+  if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return;
   const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
-  return [
-    createFinding('scrape-interval-slow', {
-      where: 'metrics',
-      message,
-      advice: 'Use a scrape interval of 15s or less',
-    }),
-  ];
+  report('scrape-interval-slow', { where: 'metrics', message, advice: 'Use a scrape interval of 15s or less' });
 };
 
 const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: PlanInputs): PlannedAnalysis => {

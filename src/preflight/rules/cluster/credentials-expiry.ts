@@ -1,5 +1,4 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
-import { withRollbackRisk } from '../../../base/findings/rollback-risk.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
 import { formatDuration } from '../../../base/util/format.ts';
@@ -8,32 +7,32 @@ import { estimateMinRolloutDuration } from '../../../core/rollout/machine/make-p
 
 const CREDENTIALS_EXPIRY_ADVICE =
   'Use longer-lived credentials (`kubectl create token NAME --duration=…` for a ServiceAccount) or credentials that refresh (an `exec` plugin or a `tokenFile` in the kubeconfig), or shorten the rollout.';
+const NO_SERIES_RISK = { rollbackRisk: { cause: 'no-series', isCertain: false } } as const;
 
 /**
  * Reports cluster credentials that expire during the rollout, which makes a rollback impossible. `expiresAt` is in
  * epoch ms, or null if they refresh or have no known expiry. The time that pods may take to become ready is added as a
  * margin.
  */
-export const checkClusterCredentialsExpiry = (expiresAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
-  if (expiresAt === null) return [];
+export const checkClusterCredentialsExpiry = (
+  expiresAt: Ms | null,
+  now: Ms,
+  plan: Plan,
+  report: ReportFinding,
+): void => {
+  if (expiresAt === null) return;
   const remainingMs = Math.max(0, expiresAt - now);
   const requiredMs = estimateMinRolloutDuration(plan) + plan.timings.readyMs;
   const expiryText = `The cluster credentials expire in ${formatRoundedDuration(remainingMs)}`;
+  const { timeoutMs } = plan.timings;
+  const details = { where: 'kubeconfig', advice: CREDENTIALS_EXPIRY_ADVICE };
   if (remainingMs < requiredMs) {
     const message = `${expiryText}, but the rollout needs about ${formatRoundedDuration(requiredMs)}. It could be neither finished nor rolled back after that.`;
-    return [createFinding('kubeconfig-expiry', { where: 'kubeconfig', message, advice: CREDENTIALS_EXPIRY_ADVICE })];
+    report('kubeconfig-expiry', { ...details, message });
+  } else if (remainingMs < timeoutMs) {
+    const message = `${expiryText}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
+    report('kubeconfig-expiry', { ...details, message, severity: 'warning' });
   }
-  const { timeoutMs } = plan.timings;
-  if (remainingMs >= timeoutMs) return [];
-  const message = `${expiryText}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
-  return [
-    createFinding('kubeconfig-expiry', {
-      where: 'kubeconfig',
-      message,
-      advice: CREDENTIALS_EXPIRY_ADVICE,
-      severity: 'warning',
-    }),
-  ];
 };
 
 /**
@@ -47,15 +46,15 @@ export const checkMetricsCredentialsExpiry = (
   { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },
   plan: Plan | null,
   scrapesPods: boolean,
-): readonly Finding[] => {
-  if (plan === null) return [];
+  report: ReportFinding,
+): void => {
+  if (plan === null) return;
   const { readyMs, timeoutMs } = plan.timings;
   const decidingMetrics =
     plan.judgement.mode === 'decide'
       ? plan.metrics.filter((metric) => !metric.dryRun && metric.onNoData !== 'ignore')
       : [];
   const dependsOnProvider = decidingMetrics.some(({ kind }) => kind === 'measured' || !scrapesPods);
-  const findings: Finding[] = [];
   for (const { where, at, isKnown, from, advice } of source?.credentialEnds?.() ?? []) {
     const remainingMs = Math.max(0, at - now);
     const requiredMs = estimateMinRolloutDuration(plan) + (from === 'login' ? readyMs : 0);
@@ -65,15 +64,14 @@ export const checkMetricsCredentialsExpiry = (
     const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
     if (remainingMs < requiredMs && isKnown && (from === 'login' || dependsOnProvider)) {
       const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
-      findings.push(createFinding('provider-credentials-expiry', { where, message, advice }));
+      report('provider-credentials-expiry', { where, message, advice });
       continue;
     }
     if (isKnown && remainingMs >= timeoutMs) continue;
     const message = `${expiryText}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
-    const warning = createFinding('provider-credentials-expiry', { where, message, advice, severity: 'warning' });
-    findings.push(remainingMs < requiredMs && dependsOnProvider ? withRollbackRisk(warning, 'no-series') : warning);
+    const risk = remainingMs < requiredMs && dependsOnProvider ? NO_SERIES_RISK : {};
+    report('provider-credentials-expiry', { where, message, advice, severity: 'warning', ...risk });
   }
-  return findings;
 };
 
 /** Formats a duration rounded to seconds, or to whole minutes from 10 minutes up. */

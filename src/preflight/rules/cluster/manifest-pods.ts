@@ -1,7 +1,6 @@
 // Detects mistakes in a pod template that the API server accepts: memory units, probe ports and image names.
 
-import { collectFindings, createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
-import { withRollbackRisk } from '../../../base/findings/rollback-risk.ts';
+import { collectFindings, type ReportFinding } from '../../../base/findings/finding.ts';
 import { getManifestPodTemplate } from '../../../base/kube/objects/manifest.ts';
 import { describeLikelyImageMistake } from '../../../base/kube/objects/unlikely-image.ts';
 import type { Manifest, Spec } from '../../../base/model/spec.ts';
@@ -11,14 +10,14 @@ const MAX_WARNINGS = 10;
 const PODS_CANNOT_START_RISK = { rollbackRisk: { cause: 'pods-do-not-start', isCertain: true } } as const;
 
 /** Warns about manifest mistakes that the API server accepts, but that keep pods from starting or from being probed. */
-export const checkPodStartProblems = (manifest: Manifest): readonly Finding[] => {
+export const checkPodStartProblems = (manifest: Manifest, report: ReportFinding): void => {
   const podSpec = asRecord(getManifestPodTemplate(manifest)['spec']);
   const containers = [...asArray(podSpec['containers']), ...asArray(podSpec['initContainers'])].map(asRecord);
   const findings = collectFindings((report) => {
     for (const container of containers) checkMemoryUnits(report, container, manifest.file);
     for (const container of containers) checkProbePortNames(report, container, manifest.file);
   });
-  return findings.slice(0, MAX_WARNINGS);
+  for (const finding of findings.slice(0, MAX_WARNINGS)) report(finding.rule, finding);
 };
 
 /**
@@ -77,13 +76,11 @@ const listRequestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manife
  * Reports image names that look like a mistake. Config validation only logs a warning for them. Repeating it as a
  * finding makes it appear in the report of `command: plan`, including its first line.
  */
-export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] => {
-  const findings: Finding[] = [];
+export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>, report: ReportFinding): void => {
   for (const image of new Set(listRequestedImages(spec))) {
     const hint = describeLikelyImageMistake(image);
     if (hint === null) continue;
     const message = `\`${image}\` ${hint}`;
-    findings.push(withRollbackRisk(createFinding('image-name-suspect', { where: 'image', message }), 'image'));
+    report('image-name-suspect', { where: 'image', message, rollbackRisk: { cause: 'image', isCertain: false } });
   }
-  return findings;
 };

@@ -1,6 +1,6 @@
 // Determines whether a PromQL selector that has no series can ever match.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding, type FindingDetails } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import type { LabelMatcher } from '../../../base/promql/matcher.ts';
 import type { CompiledSelector } from '../../../base/promql/selectors.ts';
@@ -178,10 +178,9 @@ const checkLabelsOnlyOtherAppsUse = async (
       if (stableLabelData.every(({ labelPresence }) => labelPresence === 'never')) {
         if (isFailureOnlyLabel(matcher)) return [];
         const availableLabelsText = await describeAvailableLabels(seriesIndex, emptySelector, metric);
-        const message = `can never match: in ${formatMetricText(metric)}, only other apps' series have the label ${formatMetricText(label)}, and stable's do not.${availableLabelsText}`;
-        return [
-          buildSelectorFinding('label', emptySelector, 'error', message, "Use a label that stable's series have."),
-        ];
+        const text = `can never match: in ${formatMetricText(metric)}, only other apps' series have the label ${formatMetricText(label)}, and stable's do not.${availableLabelsText}`;
+        const advice = "Use a label that stable's series have.";
+        return [createFinding('selector-unknown-label', { ...aboutSelector(emptySelector, 'error', text), advice })];
       }
       // A matcher value that none of stable's series has is reported only if there is an obvious correction. Stable's
       // earlier pods may have had any value, so its absence alone proves little.
@@ -229,26 +228,16 @@ export const mergeSelectorDiagnoses = (diagnoses: readonly SelectorDiagnosis[]):
   notices: diagnoses.flatMap(({ notices }) => notices),
 });
 
-const RULE_BY_UNKNOWN_PART = {
-  metric: 'selector-unknown-metric',
-  label: 'selector-unknown-label',
-  value: 'selector-unknown-value',
-} as const;
-
-const buildSelectorFinding = (
-  unknownPart: keyof typeof RULE_BY_UNKNOWN_PART,
+const aboutSelector = (
   { metric, description }: EmptySelector,
   severity: Finding['severity'],
-  message: string,
-  advice: string | null,
-): Finding =>
-  createFinding(RULE_BY_UNKNOWN_PART[unknownPart], {
-    where: formatMetricFindingLocation({ metric }),
-    message: `${description} ${message}`,
-    advice,
-    severity,
-    ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
-  });
+  text: string,
+): FindingDetails => ({
+  where: formatMetricFindingLocation({ metric }),
+  message: `${description} ${text}`,
+  severity,
+  ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
+});
 
 /**
  * Lists the matchers that require their label to exist. Prometheus treats a missing label as empty, so a matcher that
@@ -291,15 +280,11 @@ const buildUnknownMetricFinding = async (
     ? metric.slice(0, -TOTAL_SUFFIX.length)
     : `${metric}${TOTAL_SUFFIX}`;
   const hasAlternative = (await seriesIndex.has(alternativeName, [])) === 'now';
-  return buildSelectorFinding(
-    'metric',
-    emptySelector,
-    'warning',
-    `matches nothing yet: metric ${formatMetricText(metric)} does not exist. Until it does, ${emptySelector.effect}.`,
-    hasAlternative
-      ? `Metric ${formatMetricText(alternativeName)} exists. Check which name is correct.`
-      : 'Check the name. A counter that only appears with the first error looks the same as a typo.',
-  );
+  const text = `matches nothing yet: metric ${formatMetricText(metric)} does not exist. Until it does, ${emptySelector.effect}.`;
+  const advice = hasAlternative
+    ? `Metric ${formatMetricText(alternativeName)} exists. Check which name is correct.`
+    : 'Check the name. A counter that only appears with the first error looks the same as a typo.';
+  return createFinding('selector-unknown-metric', { ...aboutSelector(emptySelector, 'warning', text), advice });
 };
 
 const buildUnknownLabelFinding = async (
@@ -312,23 +297,15 @@ const buildUnknownLabelFinding = async (
   const isForFailures = isFailureOnlyLabel(matcher);
   if (labelPresence === 'never' && (isForFailures || !hasStableSeries)) {
     const explanation = isForFailures ? ', which only appears with the first error' : '';
-    const message = `matches nothing yet: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${explanation}. Until one does, ${emptySelector.effect}.`;
-    return buildSelectorFinding(
-      'label',
-      emptySelector,
-      'warning',
-      message,
-      isForFailures ? null : 'Check the label name.',
-    );
+    const text = `matches nothing yet: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${explanation}. Until one does, ${emptySelector.effect}.`;
+    const advice = isForFailures ? null : 'Check the label name.';
+    return createFinding('selector-unknown-label', { ...aboutSelector(emptySelector, 'warning', text), advice });
   }
   const availableLabelsText = await describeAvailableLabels(seriesIndex, emptySelector, metric);
-  return buildSelectorFinding(
-    'label',
-    emptySelector,
-    labelPresence === 'never' ? 'error' : 'warning',
-    `can never match: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${labelPresence === 'past' ? ' any more' : ''}.${availableLabelsText}`,
-    'Use a label that the series have.',
-  );
+  const severity = labelPresence === 'never' ? 'error' : 'warning';
+  const text = `can never match: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${labelPresence === 'past' ? ' any more' : ''}.${availableLabelsText}`;
+  const advice = 'Use a label that the series have.';
+  return createFinding('selector-unknown-label', { ...aboutSelector(emptySelector, severity, text), advice });
 };
 
 /**
@@ -368,13 +345,10 @@ const checkUnknownLabelValue = async (
       findings: [buildImpossibleLabelValueFinding(emptySelector, metric, matcher, values ?? [], prediction.instead)],
     };
   const valuesText = describeLabelValues(matcher, values);
-  const message = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
-  if (prediction.kind === 'will')
-    return { ...EMPTY_DIAGNOSIS, notices: [buildSelectorFinding('value', emptySelector, 'warning', message, null)] };
-  return {
-    ...EMPTY_DIAGNOSIS,
-    findings: [buildSelectorFinding('value', emptySelector, 'warning', message, 'Check the label value.')],
-  };
+  const text = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
+  const warning = createFinding('selector-unknown-value', aboutSelector(emptySelector, 'warning', text));
+  if (prediction.kind === 'will') return { ...EMPTY_DIAGNOSIS, notices: [warning] };
+  return { ...EMPTY_DIAGNOSIS, findings: [{ ...warning, advice: 'Check the label value.' }] };
 };
 
 const buildImpossibleLabelValueFinding = (
@@ -384,14 +358,10 @@ const buildImpossibleLabelValueFinding = (
   values: readonly string[],
   suggestion: string | null,
 ): Finding => {
-  const message = `can never match: in ${formatMetricText(metric)}, ${describeLabelValues(matcher, values)}, and never ${formatMetricCodeSpan(matcher.text)}.`;
-  return buildSelectorFinding(
-    'value',
-    emptySelector,
-    'error',
-    message,
-    suggestion === null ? 'Use a value that the label can have.' : `Use ${formatMetricCodeSpan(suggestion)}.`,
-  );
+  const text = `can never match: in ${formatMetricText(metric)}, ${describeLabelValues(matcher, values)}, and never ${formatMetricCodeSpan(matcher.text)}.`;
+  const advice =
+    suggestion === null ? 'Use a value that the label can have.' : `Use ${formatMetricCodeSpan(suggestion)}.`;
+  return createFinding('selector-unknown-value', { ...aboutSelector(emptySelector, 'error', text), advice });
 };
 
 const describeLabelValues = ({ label }: LabelMatcher, values: readonly string[] | null): string =>

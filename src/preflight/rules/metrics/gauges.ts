@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import { listQuerySelectors } from '../../../base/promql/selectors.ts';
@@ -30,36 +30,32 @@ type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
 export const checkGaugesUsedAsCounters = (
   query: CounterQuery,
   explainGauge: (name: string) => string | null,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const selectors =
     query.kind === 'latency'
       ? [['histogram', query.histogram] as const]
       : [['requests', query.requests] as const, ['failures', query.failures] as const];
-  const findings: Finding[] = [];
   for (const [key, text] of selectors) {
     const name = listQuerySelectors(text)[0]?.metric ?? null;
     const reason = name === null ? null : explainGauge(name);
-    if (reason !== null) findings.push(buildGaugeFinding(query, key, `${name} ${reason}`));
+    if (reason === null) continue;
+    report('counter-is-gauge', {
+      where: formatMetricFindingLocation(query),
+      message: `\`${key}\` must select counters, but ${name} ${reason}.`,
+      advice: 'Select the raw counters, or use `query` for this value.',
+      allow: METRIC_ALLOWANCES.gauge,
+    });
   }
-  return findings;
 };
 
 /**
  * Warns if a selector that must select counters is named like a recorded rate. This is not an error, because the naming
  * is only a convention. A separate pre-flight check rejects the series if stable's history shows that they decrease.
  */
-export const checkRecordedRatesUsedAsCounters = (query: CounterQuery): readonly Finding[] =>
-  checkGaugesUsedAsCounters(query, (name) => (isRecordedRate(name) ? 'is named like a recorded rate' : null)).map(
-    (gaugeFinding) => ({
-      ...gaugeFinding,
-      severity: 'warning',
-    }),
+export const checkRecordedRatesUsedAsCounters = (query: CounterQuery, report: ReportFinding): void =>
+  checkGaugesUsedAsCounters(
+    query,
+    (name) => (isRecordedRate(name) ? 'is named like a recorded rate' : null),
+    (rule, details) => report(rule, { ...details, severity: 'warning' }),
   );
-
-const buildGaugeFinding = ({ metric }: CounterQuery, key: string, reason: string): Finding =>
-  createFinding('counter-is-gauge', {
-    where: formatMetricFindingLocation({ metric }),
-    message: `\`${key}\` must select counters, but ${reason}.`,
-    advice: 'Select the raw counters, or use `query` for this value.',
-    allow: METRIC_ALLOWANCES.gauge,
-  });

@@ -1,6 +1,6 @@
 // Detects negative PromQL label matchers that exclude nothing.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import type { LabelMatcher } from '../../../base/promql/matcher.ts';
 import { compileSelector, type LabelledSeries } from '../../../base/promql/selectors.ts';
@@ -20,22 +20,19 @@ export const checkMatcherExcludesFailures = (
   where: string,
   selector: string,
   stableSeries: readonly LabelledSeries[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const parsedSelector = compileSelector(selector);
   const matchers =
     parsedSelector.ok && stableSeries.length > 0 ? parsedSelector.value.matchers.filter(excludesServerErrors) : [];
   const problems = matchers.flatMap((matcher) => explainIneffectiveMatcher(matcher, stableSeries) ?? []);
   // Nothing is reported if at least one matcher does exclude failures. A query may be written for apps that use either
   // of two status labels, so its other matcher is expected to have no effect.
-  if (problems.length < matchers.length) return [];
-  return problems.map(({ text, why, advice }) =>
-    createFinding('selector-keeps-failures', {
-      where,
-      message: `${formatMetricCodeSpan(text)} excludes nothing, so every failure counts as a success: ${why}.`,
-      advice,
-      allow: METRIC_ALLOWANCES.unseen,
-    }),
-  );
+  if (problems.length < matchers.length) return;
+  for (const { text, why, advice } of problems) {
+    const message = `${formatMetricCodeSpan(text)} excludes nothing, so every failure counts as a success: ${why}.`;
+    report('selector-keeps-failures', { where, message, advice, allow: METRIC_ALLOWANCES.unseen });
+  }
 };
 
 const explainIneffectiveMatcher = (matcher: LabelMatcher, stableSeries: readonly LabelledSeries[]) => {
@@ -68,10 +65,10 @@ export const checkMatcherExcludesSuccesses = (
   where: string,
   selector: string,
   stableSeries: readonly LabelledSeries[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const parsedSelector = compileSelector(selector);
-  if (!parsedSelector.ok) return [];
-  const findings: Finding[] = [];
+  if (!parsedSelector.ok) return;
   for (const { text, label, operator, matches } of parsedSelector.value.matchers) {
     const values = [...new Set(stableSeries.flatMap(({ labels }) => labels[label] ?? []))];
     const successValues = SUCCESS_SPELLINGS.find((spelling) => spelling.some((value) => values.includes(value)));
@@ -80,9 +77,6 @@ export const checkMatcherExcludesSuccesses = (
     const suggestion = successValues.length === 1 ? `${label}!="${successValues[0]}"` : `${label}=~"5.."`;
     const message = `${formatMetricCodeSpan(text)} excludes no successes, so every request counts as a failure: ${formatMetricText(label)} is ${formatLabelValues(values)}.`;
     const advice = `Use ${formatMetricCodeSpan(suggestion)}.`;
-    findings.push(
-      createFinding('selector-keeps-successes', { where, message, advice, allow: METRIC_ALLOWANCES.unseen }),
-    );
+    report('selector-keeps-successes', { where, message, advice, allow: METRIC_ALLOWANCES.unseen });
   }
-  return findings;
 };

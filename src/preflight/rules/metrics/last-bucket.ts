@@ -1,4 +1,4 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import { findQuantileScaleFactor } from '../../../base/promql/arithmetic.ts';
@@ -14,23 +14,24 @@ export const checkThresholdAboveLastBucket = (
   query: BoundQuery,
   bucketSeries: readonly LabelledSeries[],
   isOnlyMetric: boolean,
-): readonly Finding[] => {
-  if (query.kind !== 'measured') return [];
+  report: ReportFinding,
+): void => {
+  if (query.kind !== 'measured') return;
   const [max, factor] = [query.limits?.max ?? null, findQuantileScaleFactor(query.query)];
   const highestBound = bucketSeries
     .map(({ labels }) => Number(labels['le']))
     .filter(Number.isFinite)
     .reduce((highest, bound) => Math.max(highest, bound), 0);
-  if (max === null || factor === null || highestBound === 0 || max < highestBound * factor) return [];
+  if (max === null || factor === null || highestBound === 0 || max < highestBound * factor) return;
   const maxQuantile = Number((highestBound * factor).toPrecision(6));
-  return [
-    createFinding('histogram-max-unreachable', {
-      where: formatMetricFindingLocation(query),
-      message: `\`max: ${max}\` of ${formatMetricFindingLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
-      advice: `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`, // An unreachable `max` is only a warning if other metrics can still fail the canary, so that a working workflow
-      // is not rejected.
-      severity: isOnlyMetric ? 'error' : 'warning', // Users can override this error with `allow`, because the new version may add higher histogram buckets.
-      allow: METRIC_ALLOWANCES.unseen,
-    }),
-  ];
+  report('histogram-max-unreachable', {
+    where: formatMetricFindingLocation(query),
+    message: `\`max: ${max}\` of ${formatMetricFindingLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
+    advice: `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`,
+    // An unreachable `max` is only a warning if other metrics can still fail the canary, so that a working workflow
+    // is not rejected.
+    severity: isOnlyMetric ? 'error' : 'warning',
+    // Users can override this error with `allow`, because the new version may add higher histogram buckets.
+    allow: METRIC_ALLOWANCES.unseen,
+  });
 };

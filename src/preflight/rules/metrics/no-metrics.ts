@@ -1,14 +1,15 @@
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 
 /** Warns that the canary is only checked for readiness if neither `metrics` nor `load` is configured. */
 export const checkMetricsConfigured = (
   spec: Pick<Spec, 'metrics' | 'judgement' | 'load' | 'smoke' | 'workflows' | 'jobs' | 'skipsAnalysis'>,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   if (spec.metrics.length > 0 || spec.judgement.logs !== undefined || spec.load !== undefined || spec.skipsAnalysis)
-    return [];
+    return;
   const hasChecks = spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length > 0;
   const message = `No metrics are configured. The canary is only checked for pod readiness${hasChecks ? ' and with `checks`' : ''}.`;
   const advice = 'Add `metrics` or `load` to enable canary analysis.';
-  return [createFinding('metrics-not-configured', { where: 'metrics', message, advice, code: 'metric-no-data' })];
+  report('metrics-not-configured', { where: 'metrics', message, advice, code: 'metric-no-data' });
 };

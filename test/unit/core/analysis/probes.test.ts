@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import { listPodProbes } from '../../../../src/base/kube/objects/pod-probes.ts';
 import type { ScrapeReading } from '../../../../src/base/model/readings.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
@@ -191,5 +192,5 @@ test.each([
     failures: [],
   } as const;
 
-  expect(checkMultiWorkerCounters('m', history) !== null).toBe(expectsWarning);
+  expect(collectFindings((report) => checkMultiWorkerCounters('m', history, report)).length > 0).toBe(expectsWarning);
 });

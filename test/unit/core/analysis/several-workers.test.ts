@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import { checkMultiWorkerCounters } from '../../../../src/core/analysis/counting/no-counter.ts';
 
@@ -9,12 +10,15 @@ const buildHistory = (readCounter: (scrape: number) => number): Sample => {
   return { metric: 'errors', arm: 'stable', kind: 'counters', requests: [{ id: 'a', pod: 'a', points }], failures: [] };
 };
 
+const findWarning = (history: Sample) =>
+  collectFindings((report) => checkMultiWorkerCounters('metric "errors"', history, report))[0] ?? null;
+
 describe('counters of several worker processes on one metrics port', () => {
   test('warns if each scrape returns the counter of another worker', () => {
     const workerTotals = [90_000, 10_000, 50_000];
     const history = buildHistory((scrape) => (workerTotals[scrape % workerTotals.length] ?? 0) + 10 * scrape);
 
-    expect(checkMultiWorkerCounters('metric "errors"', history)).toMatchObject({
+    expect(findWarning(history)).toMatchObject({
       rule: 'counter-several-workers',
       severity: 'warning',
     });
@@ -23,6 +27,6 @@ describe('counters of several worker processes on one metrics port', () => {
   test('does not mistake a restart for several workers', () => {
     const history = buildHistory((scrape) => 10 * (scrape % 40));
 
-    expect(checkMultiWorkerCounters('metric "errors"', history)).toBeNull();
+    expect(findWarning(history)).toBeNull();
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import { checkTrafficIsSufficient } from '../../../../src/core/analysis/service/traffic-estimate.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
@@ -28,15 +29,18 @@ const buildStepSettings = (minRequests = 20) => ({
   noDataTimeoutMs: 5 * MINUTE,
 });
 
+const findWarning = (history: Sample | null, settings: Parameters<typeof checkTrafficIsSufficient>[2]) =>
+  collectFindings((report) => checkTrafficIsSufficient('metric "errors"', history, settings, report))[0] ?? null;
+
 describe('low traffic without `min-requests`', () => {
   const byDefault = { ...buildStepSettings(), judgement };
 
   test('does not warn about a step with little traffic if `min-requests` is unset', () => {
-    expect(checkTrafficIsSufficient('metric "errors"', buildHistory(12), byDefault)).toBeNull();
+    expect(findWarning(buildHistory(12), byDefault)).toBeNull();
   });
 
   test.each([0, 4])('warns that %i requests a minute are too few for the whole rollout', (perMinute) => {
-    expect(checkTrafficIsSufficient('metric "errors"', buildHistory(perMinute), byDefault)).toMatchObject({
+    expect(findWarning(buildHistory(perMinute), byDefault)).toMatchObject({
       severity: 'warning',
       code: 'metric-no-data',
       cannotSucceed: true,
@@ -47,7 +51,7 @@ describe('low traffic without `min-requests`', () => {
 
 describe('traffic that is too low for `min-requests`', () => {
   test('warns about low traffic, and suggests a weight, an interval and `min-requests`', () => {
-    const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(12), buildStepSettings());
+    const finding = findWarning(buildHistory(12), buildStepSettings());
 
     expect(finding).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
     expect(finding?.message).toEqual(stringWithFragments('12', '5%', '3', '20'));
@@ -55,7 +59,7 @@ describe('traffic that is too low for `min-requests`', () => {
   });
 
   test('suggests `on-no-data: ignore` if there is no traffic at all', () => {
-    const finding = checkTrafficIsSufficient('metric "errors"', buildHistory(0), buildStepSettings());
+    const finding = findWarning(buildHistory(0), buildStepSettings());
 
     expect(finding?.message).toEqual(stringWithFragments('5%', ' 0 ', '20'));
     expect(finding?.advice).toContain('`on-no-data: ignore`');
@@ -67,6 +71,6 @@ describe('traffic that is too low for `min-requests`', () => {
     ['the history is too short', buildHistory(12, 1), buildStepSettings()],
     ['there is no history', null, buildStepSettings()],
   ])('does not warn about low traffic if %s', (_, sample, settings) => {
-    expect(checkTrafficIsSufficient('metric "errors"', sample, settings)).toBeNull();
+    expect(findWarning(sample, settings)).toBeNull();
   });
 });

@@ -1,6 +1,6 @@
 // The adapter for Argo Rollouts. Its commands mirror argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
 
-import { createFinding } from '../../../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
 import {
   buildAddOperation,
   buildJsonPatchRequest,
@@ -105,50 +105,36 @@ const createCommandRequestBuilder =
     return ok(requests);
   };
 
-const checkWorkloadRef: ExternalController['checkCanStart'] = (snapshot) => {
+const checkWorkloadRef = (snapshot: ControllerSnapshot, report: ReportFinding): void => {
+  const where = formatObjectRef(snapshot.ref);
   const kind = getStringAtPointer(snapshot.object, '/spec/workloadRef/kind');
-  if (kind === '') return [];
-  if (kind !== 'Deployment')
-    return [
-      createFinding('controller-target-kind', {
-        where: formatObjectRef(snapshot.ref),
-        message: `Its \`workloadRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
-        advice: 'Release it without this action',
-      }),
-    ];
+  if (kind === '') return;
+  if (kind !== 'Deployment') {
+    const message = `Its \`workloadRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`;
+    report('controller-target-kind', { where, message, advice: 'Release it without this action' });
+    return;
+  }
   const workload = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
-  if (workload === null || parseDeployment(workload).replicas === 0) return [];
+  if (workload === null || parseDeployment(workload).replicas === 0) return;
   const message = `Deployment ${workload.metadata.name} in its \`workloadRef\` still has pods, which would all get the new image at once`;
-  return [
-    createFinding('argo-workload-ref-pods', {
-      where: formatObjectRef(snapshot.ref),
-      message,
-      advice: 'Scale the Deployment to 0, or set `workloadRef.scaleDown`',
-    }),
-  ];
+  const advice = 'Scale the Deployment to 0, or set `workloadRef.scaleDown`';
+  report('argo-workload-ref-pods', { where, message, advice });
 };
 
-const createRolloutReadinessCheck =
-  (variant: ArgoVariant): ExternalController['checkCanStart'] =>
-  (snapshot) => {
-    const invalidSpecMessage = findInvalidSpecMessage(snapshot.object);
-    if (invalidSpecMessage !== null)
-      return [
-        createFinding('argo-invalid-spec', {
-          where: formatObjectRef(snapshot.ref),
-          message: `${variant.title} reports an invalid spec: ${invalidSpecMessage}`,
-          advice: 'Fix the Rollout, then re-run the job',
-        }),
-      ];
-    if (getCurrentPodHash(snapshot.object) !== '') return checkWorkloadRef(snapshot);
-    return [
-      createFinding('controller-not-ready', {
-        where: formatObjectRef(snapshot.ref),
-        message: `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
-        advice: 'Check that the controller is running, then re-run the job',
-      }),
-    ];
-  };
+const checkRolloutIsReady = (variant: ArgoVariant, snapshot: ControllerSnapshot, report: ReportFinding): void => {
+  const where = formatObjectRef(snapshot.ref);
+  const invalidSpecMessage = findInvalidSpecMessage(snapshot.object);
+  if (invalidSpecMessage !== null) {
+    const message = `${variant.title} reports an invalid spec: ${invalidSpecMessage}`;
+    report('argo-invalid-spec', { where, message, advice: 'Fix the Rollout, then re-run the job' });
+  } else if (getCurrentPodHash(snapshot.object) === '') {
+    const message = `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`;
+    const advice = 'Check that the controller is running, then re-run the job';
+    report('controller-not-ready', { where, message, advice });
+  } else {
+    checkWorkloadRef(snapshot, report);
+  }
+};
 
 /**
  * Returns the names of an Argo Rollout's stable and canary Services. With `pingPong`, two Services swap these roles at
@@ -229,7 +215,7 @@ export const createArgoRolloutsController = (variant: ArgoVariant): ExternalCont
   getTemplateOwner: getArgoPodTemplateRef,
   listReads: buildArgoReplicaSetListRequests,
   listOptionalReads: (snapshot) => [getAnalysisRunListRef(snapshot)],
-  checkCanStart: createRolloutReadinessCheck(variant),
+  checkCanStart: (snapshot) => collectFindings((report) => checkRolloutIsReady(variant, snapshot, report)),
   listSteps: ({ object }) => buildArgoSteps(object),
   paceMs: () => 5_000,
   readVersions: (snapshot) => ({

@@ -1,7 +1,7 @@
 // The adapter for Flagger. Its behaviour follows fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go
 // and deployment_controller.go.
 
-import { createFinding } from '../../../../base/findings/finding.ts';
+import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
 import {
   buildAddOperation,
   buildJsonPatchRequest,
@@ -80,58 +80,39 @@ const buildFlaggerCommandRequests: ExternalController['planCommand'] = (snapshot
  * `spec.provider` this is only a warning, because Flagger may be running with `-mesh-provider=kubernetes`, which
  * ignores the weights.
  */
-const checkAnalysisCanFinish: ExternalController['checkCanStart'] = (snapshot) => {
+const checkAnalysisCanFinish = (snapshot: ControllerSnapshot, report: ReportFinding): void => {
   const stallReason = explainStalledWeights(snapshot.object);
-  if (stallReason === null) return [];
-  const message = `The release would never finish, because ${stallReason}`;
+  if (stallReason === null) return;
+  const where = formatObjectRef(snapshot.ref);
   const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
-  if (getStringAtPointer(snapshot.object, '/spec/provider') !== '')
-    return [createFinding('flagger-never-finishes', { where: formatObjectRef(snapshot.ref), message, advice })];
-  const conditionalMessage = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stallReason}`;
-  return [
-    createFinding('flagger-never-finishes', {
-      where: formatObjectRef(snapshot.ref),
-      message: conditionalMessage,
-      advice,
-      severity: 'warning',
-    }),
-  ];
+  if (getStringAtPointer(snapshot.object, '/spec/provider') !== '') {
+    const message = `The release would never finish, because ${stallReason}`;
+    report('flagger-never-finishes', { where, message, advice });
+  } else {
+    const message = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stallReason}`;
+    report('flagger-never-finishes', { where, message, advice, severity: 'warning' });
+  }
 };
 
-const checkCanaryReadyForRelease: ExternalController['checkCanStart'] = (snapshot) => {
+const checkCanaryReadyForRelease = (snapshot: ControllerSnapshot, report: ReportFinding): void => {
+  const where = formatObjectRef(snapshot.ref);
   const kind = getStringAtPointer(snapshot.object, '/spec/targetRef/kind');
-  if (kind !== 'Deployment')
-    return [
-      createFinding('controller-target-kind', {
-        where: formatObjectRef(snapshot.ref),
-        message: `Its \`targetRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
-        advice: 'Release it without this action',
-      }),
-    ];
-  if (/^(?:|Initializing|Terminat.*)$/.test(getCanaryPhase(snapshot)))
-    return [
-      createFinding('controller-not-ready', {
-        where: formatObjectRef(snapshot.ref),
-        message: `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${toSanitizedLine(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`,
-        advice: 'Re-run the job when the phase is Initialized',
-      }),
-    ];
-  const failedPromotionMessage =
-    'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
-  if (hasPromotionFailed(snapshot))
-    return [
-      createFinding('flagger-failed-promotion', {
-        where: formatObjectRef(snapshot.ref),
-        message: failedPromotionMessage,
-        advice: `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`,
-      }),
-    ];
-  const skipAnalysisFinding = createFinding('flagger-skip-analysis', {
-    where: formatObjectRef(snapshot.ref),
-    message: 'Flagger skips its analysis and promotes any version that becomes ready',
-    advice: 'Remove `spec.skipAnalysis` to get a canary analysis',
-  });
-  return isAnalysisSkipped(snapshot.object) ? [skipAnalysisFinding] : checkAnalysisCanFinish(snapshot);
+  if (kind !== 'Deployment') {
+    const message = `Its \`targetRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`;
+    report('controller-target-kind', { where, message, advice: 'Release it without this action' });
+  } else if (/^(?:|Initializing|Terminat.*)$/.test(getCanaryPhase(snapshot))) {
+    const message = `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${toSanitizedLine(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`;
+    report('controller-not-ready', { where, message, advice: 'Re-run the job when the phase is Initialized' });
+  } else if (hasPromotionFailed(snapshot)) {
+    const message = 'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
+    const advice = `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`;
+    report('flagger-failed-promotion', { where, message, advice });
+  } else if (isAnalysisSkipped(snapshot.object)) {
+    const message = 'Flagger skips its analysis and promotes any version that becomes ready';
+    report('flagger-skip-analysis', { where, message, advice: 'Remove `spec.skipAnalysis` to get a canary analysis' });
+  } else {
+    checkAnalysisCanFinish(snapshot, report);
+  }
 };
 
 export const flaggerController: ExternalController = {
@@ -157,7 +138,7 @@ export const flaggerController: ExternalController = {
   getTemplateOwner: (snapshot) => getTargetDeploymentRef(snapshot),
   listReads: (snapshot) => [getPrimaryDeploymentRef(snapshot)],
   listOptionalReads: (snapshot) => [getWarningEventListRef(snapshot)],
-  checkCanStart: checkCanaryReadyForRelease,
+  checkCanStart: (snapshot) => collectFindings((report) => checkCanaryReadyForRelease(snapshot, report)),
   listSteps: ({ object }) => buildFlaggerSteps(object),
   paceMs: ({ object }) => getAnalysisIntervalMs(object),
   readVersions: (snapshot) => ({

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { collectFindings } from '../../../../../src/base/findings/finding.ts';
 import {
   checkClusterCredentialsExpiry,
   checkMetricsCredentialsExpiry,
@@ -15,11 +16,9 @@ const MINUTE = 60_000;
 const SHORTEST_ROLLOUT_MS = 90_000 + 2_000 + 15_000 + 120_000;
 
 const checkWithTimeLeft = (remainingMs: number) =>
-  checkClusterCredentialsExpiry(NOW + remainingMs, NOW, buildSplitRoutePlan()).map(({ rule, severity, message }) => [
-    rule,
-    severity,
-    message,
-  ]);
+  collectFindings((report) => checkClusterCredentialsExpiry(NOW + remainingMs, NOW, buildSplitRoutePlan(), report)).map(
+    ({ rule, severity, message }) => [rule, severity, message],
+  );
 
 describe('expiry of the cluster credentials', () => {
   test('rejects credentials that expire before the shortest rollout ends, and shows both durations', () => {
@@ -45,11 +44,15 @@ describe('expiry of the cluster credentials', () => {
 
   test('accepts credentials that outlast the timeout or have no known expiry', () => {
     expect(checkWithTimeLeft(60 * MINUTE)).toEqual([]);
-    expect(checkClusterCredentialsExpiry(null, NOW, buildSplitRoutePlan())).toEqual([]);
+    expect(
+      collectFindings((report) => checkClusterCredentialsExpiry(null, NOW, buildSplitRoutePlan(), report)),
+    ).toEqual([]);
   });
 
   test('suggests ways to get longer-lived credentials', () => {
-    const [finding] = checkClusterCredentialsExpiry(NOW, NOW, buildSplitRoutePlan());
+    const [finding] = collectFindings((report) =>
+      checkClusterCredentialsExpiry(NOW, NOW, buildSplitRoutePlan(), report),
+    );
 
     expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile/);
   });
@@ -62,7 +65,9 @@ test.each([
   const expiry = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
   const source = { credentialEnds: () => [expiry] };
 
-  expect(checkMetricsCredentialsExpiry({ source, now: NOW }, buildSplitRoutePlan(), false)).toMatchObject([
-    { rule: 'provider-credentials-expiry', code: 'credentials-expire', severity },
-  ]);
+  expect(
+    collectFindings((report) =>
+      checkMetricsCredentialsExpiry({ source, now: NOW }, buildSplitRoutePlan(), false, report),
+    ),
+  ).toMatchObject([{ rule: 'provider-credentials-expiry', code: 'credentials-expire', severity }]);
 });

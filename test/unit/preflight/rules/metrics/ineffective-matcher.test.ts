@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import { collectFindings } from '../../../../../src/base/findings/finding.ts';
 import { checkMatcherExcludesFailures } from '../../../../../src/preflight/rules/metrics/ineffective-matcher.ts';
 import { stringWithFragments } from '../../../adapters/providers/findings.ts';
 
 const listAdvice = (matchers: string, labels: Record<string, string>) =>
-  checkMatcherExcludesFailures('metric', `r{${matchers}}`, [{ labels, points: [] }]).map(
-    ({ rule, advice }) => `${rule} ${advice}`,
-  );
+  collectFindings((report) =>
+    checkMatcherExcludesFailures('metric', `r{${matchers}}`, [{ labels, points: [] }], report),
+  ).map(({ rule, advice }) => `${rule} ${advice}`);
 
 describe('a matcher that is meant to exclude failures', () => {
   test.each([

@@ -1,5 +1,7 @@
 // The golden file holds the message variants that differ only in their wording.
+
 import { expect, test } from 'vitest';
+import { collectFindings } from '../../../../../src/base/findings/finding.ts';
 import { RESOURCE_QUOTA } from '../../../../../src/base/kube/objects/objects.ts';
 import { parseDeployment } from '../../../../../src/core/workloads/deployment/read/shape.ts';
 import { checkContainersMissingReleasedImage } from '../../../../../src/core/workloads/deployment/version/images.ts';
@@ -44,7 +46,13 @@ test('workload findings are worded as in the golden file', async () => {
       buildClusterIpService('checkout', { app: 'checkout' }),
     ]).findings,
     ...['app:latest', 'app:2'].flatMap((image) =>
-      checkContainersMissingReleasedImage(buildShapeWithInitImage('app:1'), buildShapeWithInitImage(image).containers),
+      collectFindings((report) =>
+        checkContainersMissingReleasedImage(
+          buildShapeWithInitImage('app:1'),
+          buildShapeWithInitImage(image).containers,
+          report,
+        ),
+      ),
     ),
   ];
   const text = findings.map(({ rule, message, advice }) => `${rule}: ${message}\n  ${advice?.split('\n')[0]}\n`);

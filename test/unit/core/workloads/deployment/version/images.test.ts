@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { collectFindings } from '../../../../../../src/base/findings/finding.ts';
 import { parseDeployment } from '../../../../../../src/core/workloads/deployment/read/shape.ts';
 import { checkContainersMissingReleasedImage } from '../../../../../../src/core/workloads/deployment/version/images.ts';
 import {
@@ -102,9 +103,12 @@ test.each([
   'warns about the container left behind in a manifest with %s and the init container %s',
   (app, migrate, name, image) => {
     expect(
-      checkContainersMissingReleasedImage(
-        buildDeploymentWithImages('app:1', 'app:1'),
-        buildDeploymentWithImages(app, migrate).containers,
+      collectFindings((report) =>
+        checkContainersMissingReleasedImage(
+          buildDeploymentWithImages('app:1', 'app:1'),
+          buildDeploymentWithImages(app, migrate).containers,
+          report,
+        ),
       ),
     ).toMatchObject([buildRuleMatcher('image-container-left-behind', name, image)]);
   },
@@ -112,9 +116,12 @@ test.each([
 
 test('does not warn if a manifest gives both containers the same image', () => {
   expect(
-    checkContainersMissingReleasedImage(
-      buildDeploymentWithImages('app:1', 'app:1'),
-      buildDeploymentWithImages('app:2', 'app:2').containers,
+    collectFindings((report) =>
+      checkContainersMissingReleasedImage(
+        buildDeploymentWithImages('app:1', 'app:1'),
+        buildDeploymentWithImages('app:2', 'app:2').containers,
+        report,
+      ),
     ),
   ).toEqual([]);
 });
