@@ -118,10 +118,9 @@ const checkCanaries = async (
     const spec = buildRolloutSpecFromReleasePlan({ ...planning, spec: memberInput.spec }, applicationPlan, canary);
     let result = spec === null ? null : await runPreflight({ ...memberInput, spec, cluster });
     if (result?.kind === 'ready') {
-      const findings = [
-        ...result.findings,
-        ...applyAllowInput(checkServiceChanges(applicationPlan, canary, result.plan), memberInput.spec),
-      ];
+      const { plan } = result;
+      const serviceFindings = collectFindings((report) => checkServiceChanges(applicationPlan, canary, plan, report));
+      const findings = [...result.findings, ...applyAllowInput(serviceFindings, memberInput.spec)];
       result = hasErrors(findings) ? { kind: 'rejected', findings } : { ...result, findings };
     }
     const findings = result === null || result.kind === 'unchanged' ? [] : result.findings;
@@ -137,7 +136,9 @@ const checkCanaries = async (
 const planWithoutCanary = (planning: PlanningContext, applicationPlan: ApplicationPlan): ReleasePreflight => {
   const { spec } = planning;
   const { named, plan, hasChanges } = applicationPlan;
-  const findings = named.flatMap((deployment) => checkReleasedByOtherStep(planning, deployment, applicationPlan));
+  const findings = collectFindings((report) => {
+    for (const deployment of named) checkReleasedByOtherStep(planning, deployment, applicationPlan, report);
+  });
   const warnings = [...applicationPlan.warnings, ...applyAllowInput(findings, spec)];
   if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
   if (!hasChanges) return { kind: 'unchanged', left: warnings };
@@ -173,7 +174,7 @@ export const runReleasePreflight = async (
 
   const members = await checkCanaries(input, planning.value, applicationPlan, runPreflight);
   if (!members.ok) return { kind: 'rejected', findings: [...warnings, ...members.problem] };
-  const errors = checkRollbackRestoresSomething(applicationPlan);
+  const errors = collectFindings((report) => checkRollbackRestoresSomething(applicationPlan, report));
   if (errors.length > 0) return { kind: 'rejected', findings: [...errors, ...warnings] };
 
   const log = createApplicationLogger(input);

@@ -1,9 +1,9 @@
+import { createFinding } from '../../base/findings/finding.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import type { ApplicationSpec, GeneratedDocument, PlannedMigration } from '../../base/model/application.ts';
 import { asArray, asString, type UnknownRecord } from '../../base/util/shape.ts';
 import { ok, problem } from '../../base/util/units.ts';
 import type { HelmClient } from './helm/client.ts';
-import { buildHelmArgumentsFinding } from './helm/command.ts';
 import { findDocumentsWithGeneratedValues, restoreSavedDocumentsInHelmRelease } from './helm/generated.ts';
 import type { HelmRelease } from './helm/release.ts';
 import { isHookProtectedFromDeletion } from './objects/retention.ts';
@@ -128,7 +128,8 @@ export const loadHelmChart = async (
   const { unset, args, has } = helm.command;
   if (unset.length > 0) {
     const message = `The variable ${[...new Set(unset)].join(', ')} is not set`;
-    return problem([buildHelmArgumentsFinding(message, 'Set it under `env` of this step')]);
+    const advice = 'Set it under `env` of this step';
+    return problem([createFinding('helm-arguments', { where: 'helm', message, advice })]);
   }
   const inputs = await helm.readInputs();
   if (!inputs.ok) return problem([inputs.problem]);

@@ -133,13 +133,8 @@ const buildKustomization = async (
   if (buildResult.kind !== 'exited') buildResult = await reader.tools.run('kubectl', ['kustomize', folder]);
   if (buildResult.kind === 'not-installed') {
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
-    return problem([
-      createFinding('program-not-installed', {
-        where: input,
-        message,
-        advice: 'Install one of them in an earlier step',
-      }),
-    ]);
+    const advice = 'Install one of them in an earlier step';
+    return problem([createFinding('program-not-installed', { where: input, message, advice })]);
   }
   if (buildResult.code === 0)
     return parseManifestAndRegisterSecrets(reader, input, `kustomize build ${path}`, buildResult.stdout);
@@ -148,12 +143,8 @@ const buildKustomization = async (
   const text = buildResult.stderr.slice(Math.max(0, buildResult.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
   const [error = ''] = text.split('\n');
   reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTED_CONTENT, '$1 …'));
-  return problem([
-    createFinding('apply-unreadable', {
-      where: input,
-      message: `Kustomize cannot build ${path}. The log has its error`,
-    }),
-  ]);
+  const message = `Kustomize cannot build ${path}. The log has its error`;
+  return problem([createFinding('apply-unreadable', { where: input, message })]);
 };
 
 const readManifestPaths = async (
@@ -203,20 +194,15 @@ export const separateMigrationJobsFromObjects = async (
 ): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'>>> => {
   const jobs = objects.filter(isJobKind);
   const resolveMigrationEntry = async (entry: string): Promise<ResultOrFindings<readonly SourceMigration[]>> => {
-    const createMissingMigrationError = (message: string): ResultOrFindings<never> =>
-      problem([
-        createFinding('migration-missing', {
-          where: 'migrations',
-          message,
-          advice: 'Write `job/NAME` for a Job of the release, or the path of a Job manifest',
-        }),
-      ]);
+    const advice = 'Write `job/NAME` for a Job of the release, or the path of a Job manifest';
+    const reject = (message: string): ResultOrFindings<never> =>
+      problem([createFinding('migration-missing', { where: 'migrations', message, advice })]);
     const name = parseJobReference(entry);
     if (name === null) {
       const readResult = await readManifestPaths(reader, 'migrations', [entry]);
       if (!readResult.ok) return readResult;
       if (readResult.value.length === 0 || !readResult.value.every(isJobKind))
-        return createMissingMigrationError(`${entry} must have Jobs, and no other objects`);
+        return reject(`${entry} must have Jobs, and no other objects`);
       return ok(
         readResult.value
           .map((job) => withWorkloadImages(job, matchImagesByRepository(job, images)))
@@ -226,7 +212,7 @@ export const separateMigrationJobsFromObjects = async (
     const matchingJobs = jobs.filter(({ metadata }) => metadata.name === name);
     if (matchingJobs.length > 0 || hooks.some(({ object }) => object.metadata.name === name))
       return ok(matchingJobs.map(createJobToMigrationConverter('release')));
-    return createMissingMigrationError(
+    return reject(
       `The release has no Job ${name}. Its Jobs: ${jobs.map(({ metadata }) => metadata.name).join(', ') || 'none'}`,
     );
   };

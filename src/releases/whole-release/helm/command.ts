@@ -1,5 +1,5 @@
 // Parses the `helm` input, and rejects arguments that the action cannot honour.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { collectFindings, createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import type { EnvironmentVariables } from '../../../base/ports/host.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { type HelmFlag, omitHelmFlags, parseHelmArguments } from './flags.ts';
@@ -50,49 +50,51 @@ const parseGoDuration = (text: string): Ms =>
     0,
   );
 
-export const buildHelmArgumentsFinding = (message: string, advice: string): Finding =>
-  createFinding('helm-arguments', { where: 'helm', message, advice });
-
-const checkHelmFlags = (flags: readonly HelmFlag[]): readonly Finding[] => {
-  const findings: Finding[] = [];
+const checkHelmFlags = (flags: readonly HelmFlag[], report: ReportFinding): void => {
   for (const { name, value } of flags) {
     const advice = UNSUPPORTED_FLAGS.find(([pattern]) => pattern.test(name))?.[1];
-    if (advice !== undefined) findings.push(buildHelmArgumentsFinding(`\`${name}\` is not supported`, advice));
+    if (advice !== undefined)
+      report('helm-arguments', { where: 'helm', message: `\`${name}\` is not supported`, advice });
     if ((name === '--values' || name === '--set-file') && STDIN_PATH.test(value ?? '')) {
       const message = `\`${name}\` reads standard input or a pipe, and Helm gets neither here`;
-      findings.push(buildHelmArgumentsFinding(message, 'Write the values to a file first, and name that file'));
+      const advice = 'Write the values to a file first, and name that file';
+      report('helm-arguments', { where: 'helm', message, advice });
     }
   }
-  return findings;
 };
 
 /**
  * Helm treats `HELM_KUBECONTEXT` and the other `HELM_KUBE*` variables like the `--kube-*` flags
  * (pkg/cli/environment.go).
  */
-const checkHelmEnvironment = (environment: EnvironmentVariables, context: string | null): readonly Finding[] =>
-  Object.entries(environment)
-    .filter(([name, value = '']) => name.startsWith('HELM_KUBE') && value !== '')
-    .filter(([name, value]) => name !== 'HELM_KUBECONTEXT' || value !== context)
-    .filter(([name, value = '']) => name !== 'HELM_KUBEINSECURE_SKIP_TLS_VERIFY' || !FALSE_VALUE.test(value))
-    .map(([name]) =>
-      buildHelmArgumentsFinding(
-        `The variable ${name} would give Helm another cluster or user`,
-        `${USE_INPUTS_ADVICE}, and unset ${name}`,
-      ),
-    );
+const checkHelmEnvironment = (
+  environment: EnvironmentVariables,
+  context: string | null,
+  report: ReportFinding,
+): void => {
+  for (const [name, value = ''] of Object.entries(environment)) {
+    if (!name.startsWith('HELM_KUBE') || value === '') continue;
+    if (name === 'HELM_KUBECONTEXT' && value === context) continue;
+    if (name === 'HELM_KUBEINSECURE_SKIP_TLS_VERIFY' && FALSE_VALUE.test(value)) continue;
+    const message = `The variable ${name} would give Helm another cluster or user`;
+    report('helm-arguments', { where: 'helm', message, advice: `${USE_INPUTS_ADVICE}, and unset ${name}` });
+  }
+};
 
-const checkHelmOperands = (operands: readonly string[], unset: readonly string[]): readonly Finding[] => {
+const checkHelmOperands = (operands: readonly string[], unset: readonly string[], report: ReportFinding): void => {
   const [verb, release = '', chart = ''] = operands;
   const usage = 'Write `upgrade --install RELEASE CHART`';
   if (verb !== 'upgrade' || !RELEASE_NAME.test(release)) {
     const cause = unset.length > 0 ? `, or the variable ${unset[0]} is not set` : '';
-    return [buildHelmArgumentsFinding(`This is not a \`helm upgrade\` with a valid release name${cause}`, usage)];
+    const message = `This is not a \`helm upgrade\` with a valid release name${cause}`;
+    report('helm-arguments', { where: 'helm', message, advice: usage });
+  } else if (chart.startsWith('-')) {
+    report('helm-arguments', { where: 'helm', message: 'The chart starts with `-`', advice: usage });
+  } else if (operands.length > 3) {
+    const message = `\`helm upgrade\` takes a release and a chart, and this command has ${operands.length - 1} arguments`;
+    const advice = 'Quote values that have spaces, and write each flag as `--flag=value`';
+    report('helm-arguments', { where: 'helm', message, advice });
   }
-  if (chart.startsWith('-')) return [buildHelmArgumentsFinding('The chart starts with `-`', usage)];
-  if (operands.length <= 3) return [];
-  const message = `\`helm upgrade\` takes a release and a chart, and this command has ${operands.length - 1} arguments`;
-  return [buildHelmArgumentsFinding(message, 'Quote values that have spaces, and write each flag as `--flag=value`')];
 };
 
 /**
@@ -105,26 +107,23 @@ export const parseHelmCommand = (
   context: string | null = null,
 ): Result<HelmCommand, readonly Finding[]> => {
   const splitResult = splitShellWords(line.trim(), environment);
-  if (!splitResult.ok)
-    return problem([
-      buildHelmArgumentsFinding(
-        splitResult.problem,
-        'Write one Helm command, and compute its values in an earlier step',
-      ),
-    ]);
+  if (!splitResult.ok) {
+    const advice = 'Write one Helm command, and compute its values in an earlier step';
+    return problem([createFinding('helm-arguments', { where: 'helm', message: splitResult.problem, advice })]);
+  }
   const { words, unset, variables } = splitResult.value;
   const args = words[0] === 'helm' ? words.slice(1) : words;
   const parsed = parseHelmArguments(args);
-  if (!parsed.ok)
-    return problem([
-      buildHelmArgumentsFinding(parsed.problem, 'Check the command. An expression such as `vars.NAME` may be empty'),
-    ]);
+  if (!parsed.ok) {
+    const advice = 'Check the command. An expression such as `vars.NAME` may be empty';
+    return problem([createFinding('helm-arguments', { where: 'helm', message: parsed.problem, advice })]);
+  }
   const { flags, operands } = parsed.value;
-  const findings = [
-    ...checkHelmFlags(flags),
-    ...checkHelmOperands(operands, unset),
-    ...checkHelmEnvironment(environment, context),
-  ];
+  const findings = collectFindings((report) => {
+    checkHelmFlags(flags, report);
+    checkHelmOperands(operands, unset, report);
+    checkHelmEnvironment(environment, context, report);
+  });
   if (findings.length > 0) return problem(findings);
 
   const findLastFlag = (flagName: string): HelmFlag | undefined => flags.findLast(({ name }) => name === flagName);

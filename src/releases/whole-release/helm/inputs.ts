@@ -6,7 +6,6 @@ import type { PrivateFolder } from '../../../base/ports/application.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { computeChartDigest } from './archive.ts';
-import { buildHelmArgumentsFinding } from './command.ts';
 import { formatHelmFlags, HELM_GLOBAL_FLAGS, type HelmFlag, omitHelmFlags, selectHelmFlags } from './flags.ts';
 import { type AsyncHelmResult, type HelmContext, parseHelmJsonOutput, reportHelmFailure, runHelm } from './program.ts';
 
@@ -153,8 +152,10 @@ const readFilesNamedBySetFileFlags = async (context: HelmContext): AsyncHelmResu
 
 export const fetchHelmInputs = async (context: HelmContext): AsyncHelmResult<HelmInputs> => {
   const { chart: reference } = context.command;
-  if (reference === null)
-    return problem(buildHelmArgumentsFinding('The command names no chart', 'Write `upgrade --install RELEASE CHART`'));
+  if (reference === null) {
+    const advice = 'Write `upgrade --install RELEASE CHART`';
+    return problem(createFinding('helm-arguments', { where: 'helm', message: 'The command names no chart', advice }));
+  }
   const values = await fetchMergedValues(context);
   if (!values.ok) return values;
   const files = await readFilesNamedBySetFileFlags(context);

@@ -1,7 +1,7 @@
 // A field manager with another name than kubectl's may be the team's deploy step, or a controller. Its fields are kept,
 // and the user is told.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { describeFieldManager } from '../../../base/kube/objects/field-managers.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -19,15 +19,13 @@ const findManagerOfExtraFields = (live: KubeObject, desired: KubeObject): string
   });
 };
 
-export const checkFieldsOfOtherApplyManagers = (items: readonly PlannedObject[]): readonly Finding[] =>
-  items.flatMap(({ ref, live, desired }) => {
+export const checkFieldsOfOtherApplyManagers = (items: readonly PlannedObject[], report: ReportFinding): void => {
+  for (const { ref, live, desired } of items) {
     const manager = live === null ? undefined : findManagerOfExtraFields(live, desired);
-    if (manager === undefined) return [];
-    const name = formatObjectName(ref);
-    const message = `${name} keeps fields that the files do not have, because ${describeFieldManager(manager)} applied them`;
-    return createFinding('apply-keeps-fields', {
-      where: name,
-      message,
-      advice: 'If the files once had them, remove them with `kubectl edit`',
-    });
-  });
+    if (manager === undefined) continue;
+    const where = formatObjectName(ref);
+    const message = `${where} keeps fields that the files do not have, because ${describeFieldManager(manager)} applied them`;
+    const advice = 'If the files once had them, remove them with `kubectl edit`';
+    report('apply-keeps-fields', { where, message, advice });
+  }
+};

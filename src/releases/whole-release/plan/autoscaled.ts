@@ -1,7 +1,6 @@
 // Finds the workloads of a release whose `replicas` would undo an autoscaler.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { HORIZONTAL_POD_AUTOSCALER } from '../../../base/kube/objects/objects.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -59,20 +58,16 @@ export const withAutoscaledSize = (item: PlannedObject): PlannedObject => {
 export const checkAutoscaledReplicas = (
   { helm }: DesiredRelease,
   { ref, live, next }: PlannedObject,
-): readonly Finding[] => {
-  if (live === null || withAutoscaledReplicas(next, live) === next) return [];
+  report: ReportFinding,
+): void => {
+  if (live === null || withAutoscaledReplicas(next, live) === next) return;
   const where = `${ref.kind} ${ref.name}`;
   const sizes = `from ${getReplicaCount(live)} to ${getReplicaCount(next)} pods`;
   if (helm?.rollbackTo === undefined) {
     const message = `${where} keeps the size that its autoscaler set. Its \`replicas\` would have shrunk it ${sizes}`;
-    return [createFinding('replicas-left-to-autoscaler', { where, message })];
+    report('replicas-left-to-autoscaler', { where, message });
+  } else {
+    const message = `\`helm rollback\` shrinks ${where} ${sizes}. Its size is restored at once, but requests may fail until the new pods are ready`;
+    report('rollback-resets-replicas', { where, message, advice: 'To avoid that, release the earlier commit instead' });
   }
-  const message = `\`helm rollback\` shrinks ${where} ${sizes}. Its size is restored at once, but requests may fail until the new pods are ready`;
-  return [
-    createFinding('rollback-resets-replicas', {
-      where,
-      message,
-      advice: 'To avoid that, release the earlier commit instead',
-    }),
-  ];
 };

@@ -1,6 +1,6 @@
 // Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
 // earlier revision.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { createObjectRef, type KubeObject, SECRET } from '../../../base/kube/objects/objects.ts';
 import type { GeneratedDocument } from '../../../base/model/application.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
@@ -52,10 +52,10 @@ const renderChartForPlan = async (
   helm: HelmClient,
   isInstall: boolean,
   installed: readonly KubeObject[],
+  report: ReportFinding,
 ): Promise<ResultOrFindings<RenderedSource>> => {
   const source = await application.renderForPlan(helm, namespace, isInstall);
   if (!source.ok || source.value.chart === undefined) return source;
-  const warnings: Finding[] = [];
   const documents = await mapInBatches(source.value.chart.generated, async (document): Promise<GeneratedDocument> => {
     const secret = document.keys.length === 0 ? null : await parseRenderedDocument(application.tools, document.text);
     if (secret === null || !document.id.startsWith('object/')) return document;
@@ -63,18 +63,12 @@ const renderChartForPlan = async (
     const live = await application.cluster.read(ref, signal);
     if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
     const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
-    warnings.push(
-      createFinding('helm-generated-value', {
-        where: 'helm',
-        message,
-        advice: 'Make the chart keep them with `lookup`',
-      }),
-    );
+    report('helm-generated-value', { where: 'helm', message, advice: 'Make the chart keep them with `lookup`' });
     return withLiveSecretValues(document, secret, live.value);
   });
   const pinnedSource = await application.useGenerated(documents);
   if (!pinnedSource.ok || pinnedSource.value.chart === undefined) return pinnedSource;
-  return ok({ ...pinnedSource.value, rendered: pinnedSource.value.chart.release, warnings });
+  return ok({ ...pinnedSource.value, rendered: pinnedSource.value.chart.release });
 };
 
 /**
@@ -87,6 +81,7 @@ const serializeReleaseContent = (release: HelmRelease | undefined): string =>
 export const readDesiredHelmRelease = async (
   planning: PlanningContext,
   helm: HelmClient,
+  report: ReportFinding,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
   const { application, spec, namespace } = planning;
   const history = await helm.readHistory();
@@ -94,7 +89,8 @@ export const readDesiredHelmRelease = async (
   const latestRevision = history.value.at(-1);
   if (latestRevision !== undefined && isRevisionPending(latestRevision))
     return problem([buildPendingRevisionFinding(helm, namespace, latestRevision)]);
-  const rollbackSource = spec.command === 'rollback' ? await loadHelmRollback(planning, helm, history.value) : ok(null);
+  const rollbackSource =
+    spec.command === 'rollback' ? await loadHelmRollback(planning, helm, history.value, report) : ok(null);
   if (!rollbackSource.ok) return rollbackSource;
   const rollback = rollbackSource.value?.rollback;
   const installedNumber = rollback?.current ?? history.value.findLast(({ status }) => status === 'deployed')?.number;
@@ -104,7 +100,7 @@ export const readDesiredHelmRelease = async (
   const installed = currentRevision.value?.objects ?? [];
   const source: ResultOrFindings<RenderedSource> =
     rollbackSource.value === null
-      ? await renderChartForPlan(planning, helm, latestRevision === undefined, installed)
+      ? await renderChartForPlan(planning, helm, latestRevision === undefined, installed, report)
       : ok(rollbackSource.value);
   if (!source.ok) return source;
 
@@ -157,18 +153,19 @@ export const planHelmDeletions = async (
   planning: PlanningContext,
   { installed = [], newHooks = [], objects, migrations, helm }: DesiredRelease,
   locate: ObjectLocator,
+  report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { application, namespace, signal } = planning;
   const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
   const refs = [...newHooks, ...installed]
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
-  if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects);
+  if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects, report);
   const deleted = await mapInBatches(refs, async (ref) => {
     const live = await application.cluster.read(ref, signal);
     return live.kind === 'missing' || (live.kind === 'ok' && hasKeepResourcePolicy(live.value)) ? [] : [ref];
   });
-  return ok({ deleted: deleted.flat(), warnings: [] });
+  return ok({ deleted: deleted.flat() });
 };
 
 export const checkServerSideApplyConflicts = async (

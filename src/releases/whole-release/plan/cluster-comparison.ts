@@ -1,7 +1,7 @@
 // Compares all objects of a Helm chart or of the manifests with the cluster, and rejects the release if one of them
 // could not be applied.
 
-import { createFinding, type Finding, hasErrors } from '../../../base/findings/finding.ts';
+import { collectFindings, hasErrors, type ReportFinding } from '../../../base/findings/finding.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -22,13 +22,13 @@ import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
 import {
   buildObjectErrorFinding,
   buildObjectPermission,
-  buildUnknownKindFinding,
   createObjectRefResolver,
   dryRunPlannedObjects,
   type ObjectLocator,
   type PlannedObject,
   type PlannedObjectsResult,
   readLiveObjectsAndDiff,
+  reportUnknownKind,
 } from './compare.ts';
 import { planMigrations } from './jobs.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
@@ -49,22 +49,17 @@ const checkReleaseContainsDeployment = (
   { name, namespace }: Pick<ObjectRef, 'name' | 'namespace'>,
   { via, undoes, rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const deployments = refs.filter(({ kind }) => kind === 'Deployment');
   const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
-  if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace))
-    return [];
+  if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace)) return;
   const deploymentNames = deployments.map((ref) =>
     ref.namespace === namespace ? ref.name : `${ref.name} (namespace ${ref.namespace})`,
   );
   const message = `The release has no Deployment ${name} in the namespace ${namespace}. Its Deployments: ${deploymentNames.slice(0, 20).join(', ') || 'none'}`;
-  return [
-    createFinding('application-deployment-missing', {
-      where: 'deployment',
-      message,
-      advice: 'Set `deployment` to the one that gets the canary',
-    }),
-  ];
+  const advice = 'Set `deployment` to the one that gets the canary';
+  report('application-deployment-missing', { where: 'deployment', message, advice });
 };
 
 export interface ClusterComparison {
@@ -87,15 +82,13 @@ const planObjectDeletions = async (
   locate: ObjectLocator,
   releasedRefs: readonly ObjectRef[],
   items: readonly PlannedObject[],
+  report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
-  if (desiredRelease.created !== undefined)
-    return planRollbackDeletions(
-      planning,
-      desiredRelease.created,
-      items.map(({ next }) => next),
-    );
-  if (desiredRelease.via !== 'apply') return planHelmDeletions(planning, desiredRelease, locate);
-  return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items));
+  const { created, via } = desiredRelease;
+  const remaining = items.map(({ next }) => next);
+  if (created !== undefined) return planRollbackDeletions(planning, created, remaining, report);
+  if (via !== 'apply') return planHelmDeletions(planning, desiredRelease, locate, report);
+  return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items), report);
 };
 
 /**
@@ -105,6 +98,7 @@ const planObjectDeletions = async (
 export const compareReleaseObjectsWithCluster = async (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
+  report: ReportFinding,
 ): Promise<ResultOrFindings<ClusterComparison>> => {
   const { application, namespace, signal, stable } = planning;
   const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
@@ -115,17 +109,13 @@ export const compareReleaseObjectsWithCluster = async (
     ...(desiredRelease.newHooks ?? []),
   ]);
   if (!locate.ok) return locate;
-  const unknownKindFindings = releaseObjects
-    .filter((object) => locate.value(object) === null)
-    .map(buildUnknownKindFinding);
   const refs = releaseObjects.flatMap((object) => locate.value(object) ?? []);
-  const findings = [
-    ...unknownKindFindings,
-    ...listRequiredDeployments(planning).flatMap((name) =>
-      checkReleaseContainsDeployment({ name, namespace }, desiredRelease, refs),
-    ),
-    ...checkObjectNamespaces(planning, desiredRelease, locate.value),
-  ];
+  const findings = collectFindings((reportError) => {
+    for (const object of releaseObjects) if (locate.value(object) === null) reportUnknownKind(object, reportError);
+    for (const name of listRequiredDeployments(planning))
+      checkReleaseContainsDeployment({ name, namespace }, desiredRelease, refs, reportError);
+    checkObjectNamespaces(planning, desiredRelease, locate.value, reportError);
+  });
   if (findings.length > 0) return problem(findings);
 
   const resolveObjectRef = (object: KubeObject): ObjectRef =>
@@ -139,7 +129,7 @@ export const compareReleaseObjectsWithCluster = async (
   );
   const readResult = await readLiveObjectsAndDiff(planning, desiredRelease, [...objectsByKey.values()]);
   const { migrations, dryRuns } = planMigrations(planning, desiredRelease, resolveObjectRef);
-  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs, readResult.items);
+  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs, readResult.items, report);
 
   const permissionsForUnreadable = readResult.problems
     .filter(({ answer }) => answer.kind === 'forbidden')

@@ -1,6 +1,6 @@
 // Compares the desired objects with the cluster. It resolves their kinds, checks RBAC permissions, and sends each
 // change as a dry run.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import {
   formatObjectRef,
   getApiGroup,
@@ -97,8 +97,8 @@ export const createObjectRefResolver = async (
   });
 };
 
-export const buildUnknownKindFinding = ({ apiVersion, kind, metadata }: KubeObject): Finding =>
-  createFinding('application-kind-unknown', {
+export const reportUnknownKind = ({ apiVersion, kind, metadata }: KubeObject, report: ReportFinding): void =>
+  report('application-kind-unknown', {
     where: `${kind} ${metadata.name}`,
     message: `The cluster does not serve ${kind} in ${apiVersion}`,
     advice: 'Install its CRD, or fix `apiVersion`',

@@ -1,6 +1,6 @@
 // Determines the objects that a release should leave in the cluster. They come from a Helm chart, from manifests, from
 // the workloads in the `followers` input or, for a rollback, from the previous release.
-import { createFinding } from '../../../base/findings/finding.ts';
+import { createFinding, type ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import {
@@ -26,27 +26,23 @@ const isFromUnpromotedRelease = (live: KubeObject): boolean =>
  */
 export const loadDesiredRelease = async (
   planning: PlanningContext,
+  report: ReportFinding,
 ): Promise<ResultOrFindings<DesiredRelease | null>> => {
   const { application, spec, namespace, stable } = planning;
   const helm = application.getHelmClient(namespace);
   if (helm !== null && !helm.ok) return helm;
   const isRollback = spec.command === 'rollback';
   if (helm !== null && !(isRollback && (await wasReleasedOutsideHelm(planning, helm.value))))
-    return readDesiredHelmRelease(planning, helm.value);
+    return readDesiredHelmRelease(planning, helm.value, report);
   if (isRollback) {
     const record = readRecordToUndo(stable);
     if (record === null || (record.via === 'helm' && helm !== null))
       return spec.group === undefined ? ok(null) : problem([buildReleasedApartFinding([spec.deployment])]);
-    if (record.via !== 'helm') return buildRollbackFromRecord(planning, record);
+    if (record.via !== 'helm') return buildRollbackFromRecord(planning, record, report);
     const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
+    const message = 'Helm made the last release, and this step has no `helm` input';
     const advice = `Add \`helm: upgrade ${release}\` to this step`;
-    return problem([
-      createFinding('rollback-needs-helm', {
-        where: 'helm',
-        message: 'Helm made the last release, and this step has no `helm` input',
-        advice,
-      }),
-    ]);
+    return problem([createFinding('rollback-needs-helm', { where: 'helm', message, advice })]);
   }
   const source = await application.loadSource(namespace);
   if (!source.ok) return source;

@@ -1,7 +1,7 @@
 // Resolves the `followers` input, which names other workloads that get the new images after the promotion, to
 // Kubernetes objects.
 
-import { createFinding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
 import {
   createListRef,
   createObjectRef,
@@ -34,31 +34,31 @@ const findWorkloadsInFollowersInput = async (
   const isSelector =
     /[=(!]/.test(text) ||
     entries.every((entry) => !entry.includes('/') || /^[^/]+\.(?!apps\/|batch\/)[^/]+\//.test(entry));
-  const createFollowerError = (message: string, advice: string): ResultOrFindings<never> =>
-    problem([createFinding('follower-invalid', { where: 'followers', message, advice })]);
+  const reject = (text: Pick<Finding, 'message' | 'advice'>): ResultOrFindings<never> =>
+    problem([createFinding('follower-invalid', { where: 'followers', ...text })]);
   const images = spec.images.map(({ image }) => image);
   const runsReleasedImage = (workload: KubeObject): boolean => matchImagesByRepository(workload, images).length > 0;
   const readNamedFollower = async (entry: string): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const [word = '', name = ''] = entry.split('/');
     const kind = findWorkloadKindByAlias(word);
     if (kind === undefined || name === '')
-      return createFollowerError(
-        `"${entry}" is not a Deployment, StatefulSet, DaemonSet or CronJob`,
-        'Write `deployment/NAME`, or a label selector such as `app=shop`',
-      );
+      return reject({
+        message: `"${entry}" is not a Deployment, StatefulSet, DaemonSet or CronJob`,
+        advice: 'Write `deployment/NAME`, or a label selector such as `app=shop`',
+      });
     const ref = createObjectRef(kind, namespace, name);
     const result = await cluster.read(ref, signal);
     if (result.kind === 'missing')
-      return createFollowerError(`${formatObjectRef(ref)} does not exist`, 'Check its name and `namespace`');
+      return reject({ message: `${formatObjectRef(ref)} does not exist`, advice: 'Check its name and `namespace`' });
     if (result.kind !== 'ok') return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
     if (runsReleasedImage(result.value)) return ok([result.value]);
     const runningImages = listWorkloadImages(result.value)
       .map(({ image }) => image)
       .join(', ');
-    return createFollowerError(
-      `${formatObjectRef(ref)} runs ${runningImages}, and \`image\` has no image of that repository`,
-      'Add its new image to `image`, or remove it from `followers`',
-    );
+    return reject({
+      message: `${formatObjectRef(ref)} runs ${runningImages}, and \`image\` has no image of that repository`,
+      advice: 'Add its new image to `image`, or remove it from `followers`',
+    });
   };
   const listFollowersBySelector = async (kind: ResourceKind): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const result = await cluster.list(createListRef(kind, namespace, text), signal);
@@ -71,10 +71,10 @@ const findWorkloadsInFollowersInput = async (
   const followers = concatResultLists(results);
   if (!followers.ok) return followers;
   if (followers.value.length === 0)
-    return createFollowerError(
-      `No workload with the labels "${text}" runs the repository of \`image\``,
-      'Check the selector, or write `deployment/NAME`',
-    );
+    return reject({
+      message: `No workload with the labels "${text}" runs the repository of \`image\``,
+      advice: 'Check the selector, or write `deployment/NAME`',
+    });
   return ok(followers.value.filter(({ kind, metadata }) => kind !== 'Deployment' || metadata.name !== spec.deployment));
 };
 

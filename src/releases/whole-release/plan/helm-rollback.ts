@@ -1,5 +1,5 @@
 // Chooses the Helm revision that `command: rollback` restores, and determines its objects.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
 import { parseLastReleaseAnnotation } from '../../../base/kube/objects/last-release.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
@@ -24,11 +24,11 @@ import {
   readLiveObjectsAndDiff,
 } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { buildDataPreservedFinding, buildRollbackIncompleteFinding, readRecordedEntries } from './rollback.ts';
+import { aboutSkippedAction, checkDataPreserved, readRecordedEntries } from './rollback.ts';
 
 export interface HelmRollbackSource
   extends ReleaseSource,
-    Pick<DesiredRelease, 'rendered' | 'warnings' | 'configHooks' | 'newHooks'> {
+    Pick<DesiredRelease, 'rendered' | 'configHooks' | 'newHooks'> {
   readonly rollback: {
     /** The revision whose objects are in the cluster, at least in part. */
     readonly current: number;
@@ -151,6 +151,7 @@ export const loadHelmRollback = async (
   planning: PlanningContext,
   helm: HelmClient,
   history: readonly HelmRevision[],
+  report: ReportFinding,
 ): Promise<ResultOrFindings<HelmRollbackSource>> => {
   const { application, namespace, rolloutId, stable } = planning;
   const { release } = helm.command;
@@ -158,13 +159,8 @@ export const loadHelmRollback = async (
   if (!revisions.ok) return revisions;
   if (revisions.value === null) {
     const message = `The Helm release ${release} has no earlier successful revision`;
-    return problem([
-      createFinding('rollback-no-helm-revision', {
-        where: 'helm',
-        message,
-        advice: 'Release the earlier version with `command: run`',
-      }),
-    ]);
+    const advice = 'Release the earlier version with `command: run`';
+    return problem([createFinding('rollback-no-helm-revision', { where: 'helm', message, advice })]);
   }
   const current = await application.readRevision(helm, revisions.value.current);
   if (!current.ok) return current;
@@ -194,14 +190,11 @@ export const loadHelmRollback = async (
 
   const configHooks = [...target.value.configHooks, ...current.value.configHooks];
   const changedHooks = restoredHooks.value.filter(({ isChanged }) => isChanged).map(({ object }) => object);
-  const warnings: Finding[] = [];
-  if (record !== null && entries.value === null)
-    warnings.push(
-      buildRollbackIncompleteFinding(
-        'restore hand edits or `image` releases, because the rollback record was deleted or changed',
-        `It returns to Helm revision ${revision}. Repeat any change that was made on top of that revision`,
-      ),
-    );
+  if (record !== null && entries.value === null) {
+    const skipped = 'restore hand edits or `image` releases, because the rollback record was deleted or changed';
+    const advice = `It returns to Helm revision ${revision}. Repeat any change that was made on top of that revision`;
+    report('rollback-incomplete', { ...aboutSkippedAction(skipped), advice });
+  }
   const dataRefs = objects.value.flatMap((object, index) => {
     const original = target.value.objects[index] ?? object;
     const isPreserved =
@@ -210,7 +203,7 @@ export const loadHelmRollback = async (
   });
   for (const { kind, metadata } of changedHooks.filter(mayOwnVolumeClaims))
     dataRefs.push({ kind, name: metadata.name });
-  if (dataRefs.length > 0) warnings.push(buildDataPreservedFinding(dataRefs));
+  checkDataPreserved(dataRefs, report);
   return ok({
     objects: objects.value,
     migrations: changedHooks.filter((hook) => !mayOwnVolumeClaims(hook)).map(toHookMigration),
@@ -219,6 +212,5 @@ export const loadHelmRollback = async (
     rendered: target.value.release,
     configHooks: hooks.filter((hook) => configHooks.some((other) => isSameKubeObject(namespace, hook, other))),
     rollback: { ...revisions.value, ...(record !== null && entries.value !== null && { undoes: record.digest }) },
-    warnings,
   });
 };

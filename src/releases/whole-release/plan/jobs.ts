@@ -1,5 +1,5 @@
 // Plans which migrations and hooks a release runs, and in which order.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { toCacheKey } from '../../../base/kube/objects/objects.ts';
@@ -83,8 +83,11 @@ export const listChartHookJobs = (
   hooks.filter(({ object }) => isJobKind(object)).map(({ object, when }) => ({ name: getNameOrPrefix(object), when }));
 
 /** Names the Jobs that the canary cannot rely on, and those that do not run at all. */
-export const checkJobSchedule = ({ migrations }: DesiredRelease, plan: PlannedApplication): readonly Finding[] => {
-  const findings: Finding[] = [];
+export const checkJobSchedule = (
+  { migrations }: DesiredRelease,
+  plan: PlannedApplication,
+  report: ReportFinding,
+): void => {
   const lateJobs = listJobsAfterPromotion(plan);
   if (lateJobs.length > 0 && !plan.isFirst && plan.changes.some(({ when }) => when === 'canary')) {
     const message = `These Jobs run only after the canary: ${lateJobs.slice(0, 20).join(', ')}. If one migrates a database, the canary meets the old schema`;
@@ -92,21 +95,15 @@ export const checkJobSchedule = ({ migrations }: DesiredRelease, plan: PlannedAp
       plan.via === 'helm'
         ? 'To run a Job before the canary, make it a `pre-upgrade` hook'
         : 'To run a Job before the canary, name it in `migrations`';
-    findings.push(createFinding('job-after-canary', { where: plan.via, message, advice }));
+    report('job-after-canary', { where: plan.via, message, advice });
   }
   for (const { object, annotation } of migrations) {
     if (annotation?.releases !== 'none') continue;
     const name = `Job ${getNameOrPrefix(object)}`;
     const message = `${name} is not run, because its hook annotation names no install, upgrade or sync`;
-    findings.push(
-      createFinding('job-hook-not-run', {
-        where: name,
-        message,
-        advice: 'To run it after each release, make it a `PostSync` hook',
-      }),
-    );
+    const advice = 'To run it after each release, make it a `PostSync` hook';
+    report('job-hook-not-run', { where: name, message, advice });
   }
-  return findings;
 };
 
 /**
@@ -125,16 +122,14 @@ export const withTestedHooksDeferred = (
 export const checkHooksReplacingStableConfig = (
   stables: readonly (KubeObject | null)[],
   configHooks: readonly PlannedObject[],
-  { migrations }: PlannedApplication,
-): readonly Finding[] =>
-  configHooks
-    .filter(({ live, next }) => serializeConfigData(live) !== serializeConfigData(next))
-    .filter(({ ref }) => stables.some((stable) => workloadReadsConfig(stable, ref)))
-    .filter(({ ref }) => migrations.some((hook) => hook.when === 'before' && toCacheKey(hook.ref) === toCacheKey(ref)))
-    .map(({ ref }) =>
-      createFinding('helm-hook-changes-config', {
-        where: 'helm',
-        message: `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It changes before the canary starts, so a new pod of stable gets its new content`,
-        advice: 'Give the hook an object of its own',
-      }),
-    );
+  migrations: readonly PlannedMigration[],
+  report: ReportFinding,
+): void => {
+  for (const { ref, live, next } of configHooks) {
+    if (serializeConfigData(live) === serializeConfigData(next)) continue;
+    if (!stables.some((stable) => workloadReadsConfig(stable, ref))) continue;
+    if (!migrations.some((hook) => hook.when === 'before' && toCacheKey(hook.ref) === toCacheKey(ref))) continue;
+    const message = `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It changes before the canary starts, so a new pod of stable gets its new content`;
+    report('helm-hook-changes-config', { where: 'helm', message, advice: 'Give the hook an object of its own' });
+  }
+};

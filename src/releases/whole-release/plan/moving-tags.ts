@@ -1,8 +1,7 @@
 // Under a moving tag such as `latest`, the files of two releases name the same image. So each release records which
 // builds it replaces, and a rollback releases those by digest.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { findRegistryDigest } from '../../../base/kube/objects/image-id.ts';
 import { hasMovingTag, withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
@@ -18,13 +17,8 @@ import {
   isRollingWorkloadKind,
   listWorkloadImages,
 } from '../objects/workloads.ts';
-import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
+import type { ApplicationPlan, NamedDeployment, PlannedCanary } from './application-plan.ts';
 import type { PlanningContext } from './planning.ts';
-
-export interface MovingTagPlan {
-  readonly fields: Pick<PlannedApplication, 'previousBuilds' | 'pins'>;
-  readonly findings: readonly Finding[];
-}
 
 const OWN_TAG_ADVICE = 'Give each build its own tag, such as the commit, or use its digest';
 
@@ -75,38 +69,39 @@ const readRunningBuilds = async (
   return builds.flat();
 };
 
-const checkReleasedTags = ({ named, canaries }: Pick<ApplicationPlan, 'named' | 'canaries'>): readonly Finding[] =>
-  named.flatMap(({ ref, item }) =>
-    listUnpinnedMovingTags(item?.next ?? null).map((image) => {
-      const message = canaries.some((canary) => canary.ref === ref)
-        ? `${image} is a moving tag. A stable pod that restarts may pull the new build, even after a failed canary`
-        : `If ${image} was pushed again, that build was not released`;
-      return createFinding('image-mutable-tag', { where: 'image', message, advice: OWN_TAG_ADVICE });
-    }),
-  );
-
-/** Only the app's own container counts, because a sidecar's tag is rarely what a release changed. */
-const checkBuildIsKnown = ({ stable, next }: PlannedCanary, pins: readonly ImagePin[]): readonly Finding[] => {
-  const image = getAppImage(stable);
-  if (!hasMovingTag(image) || getAppImage(next ?? stable) !== image || pins.some((pin) => pin.image === image))
-    return [];
-  const message = `The earlier build of ${image} is not on record, so the rollback would start the current one again`;
-  const advice = 'Release the earlier build by its digest';
-  return [
-    createFinding('rollback-build-unknown', { where: 'command', message, advice, allow: 'rollback-build-unknown' }),
-  ];
+const checkReleasedTag = (
+  { ref, item }: NamedDeployment,
+  canaries: readonly PlannedCanary[],
+  report: ReportFinding,
+): void => {
+  for (const image of listUnpinnedMovingTags(item?.next ?? null)) {
+    const message = canaries.some((canary) => canary.ref === ref)
+      ? `${image} is a moving tag. A stable pod that restarts may pull the new build, even after a failed canary`
+      : `If ${image} was pushed again, that build was not released`;
+    report('image-mutable-tag', { where: 'image', message, advice: OWN_TAG_ADVICE });
+  }
 };
 
-const buildHelmRollbackTagFinding = ({ image }: ImagePin): Finding => {
-  const message = `\`helm rollback\` writes ${image} without its digest. The digest is added at once, but a pod of the current build may start in between`;
-  return createFinding('image-mutable-tag', { where: 'image', message, advice: OWN_TAG_ADVICE });
+/** Only the app's own container counts, because a sidecar's tag is rarely what a release changed. */
+const checkBuildIsKnown = (
+  stable: KubeObject,
+  next: KubeObject,
+  pins: readonly ImagePin[],
+  report: ReportFinding,
+): void => {
+  const image = getAppImage(stable);
+  if (!hasMovingTag(image) || getAppImage(next) !== image || pins.some((pin) => pin.image === image)) return;
+  const message = `The earlier build of ${image} is not on record, so the rollback would start the current one again`;
+  const advice = 'Release the earlier build by its digest';
+  report('rollback-build-unknown', { where: 'command', message, advice, allow: 'rollback-build-unknown' });
 };
 
 export const planMovingTags = async (
   planning: PlanningContext,
-  { plan, items, named, canaries }: ApplicationPlan,
-): Promise<MovingTagPlan> => {
-  if (plan.via === 'followers' || plan.isFirst) return { fields: {}, findings: [] };
+  { plan, items, named, canaries }: Omit<ApplicationPlan, 'warnings'>,
+  report: ReportFinding,
+): Promise<Pick<PlannedApplication, 'previousBuilds' | 'pins'>> => {
+  if (plan.via === 'followers' || plan.isFirst) return {};
   const changedWorkloads = items
     .filter(({ ref }) => isRollingWorkloadKind(ref) && ref.namespace === planning.namespace)
     .filter(({ ref }) => plan.changes.some((change) => change.ref === ref))
@@ -118,13 +113,19 @@ export const planMovingTags = async (
       ? (record.previousBuilds ?? [])
       : await readRunningBuilds(planning, [...canaries.map(({ stable }) => stable), ...changedWorkloads]);
   const fields = previousBuilds.length > 0 ? { previousBuilds } : {};
-  if (planning.spec.command !== 'rollback') return { fields, findings: checkReleasedTags({ named, canaries }) };
+  if (planning.spec.command !== 'rollback') {
+    for (const deployment of named) checkReleasedTag(deployment, canaries, report);
+    return fields;
+  }
 
   const pins = (readRecordToUndo(planning.stable) ?? record)?.previousBuilds ?? [];
-  const findings = canaries.flatMap((canary) => {
-    const next = named.find(({ ref }) => ref === canary.ref)?.item?.next ?? null;
-    return checkBuildIsKnown({ ...canary, next }, pins);
-  });
-  if (plan.via === 'helm') findings.push(...pins.map(buildHelmRollbackTagFinding));
-  return { fields: { ...fields, ...(pins.length > 0 && { pins }) }, findings };
+  for (const { ref, stable } of canaries) {
+    const next = named.find((deployment) => deployment.ref === ref)?.item?.next ?? stable;
+    checkBuildIsKnown(stable, next, pins, report);
+  }
+  for (const { image } of plan.via === 'helm' ? pins : []) {
+    const message = `\`helm rollback\` writes ${image} without its digest. The digest is added at once, but a pod of the current build may start in between`;
+    report('image-mutable-tag', { where: 'image', message, advice: OWN_TAG_ADVICE });
+  }
+  return { ...fields, ...(pins.length > 0 && { pins }) };
 };

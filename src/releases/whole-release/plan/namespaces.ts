@@ -1,5 +1,5 @@
 // Keeps a release inside the namespace that the workflow specifies.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectName, type ObjectLocator } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 
@@ -11,24 +11,22 @@ export const checkObjectNamespaces = (
   { application, namespace }: PlanningContext,
   desiredRelease: DesiredRelease,
   locate: ObjectLocator,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const isNamespaceGiven = application.spec?.isNamespaceGiven === true || desiredRelease.via === 'helm';
-  if (!isNamespaceGiven || desiredRelease.undoes !== undefined) return [];
+  if (!isNamespaceGiven || desiredRelease.undoes !== undefined) return;
   const isFromChart = desiredRelease.via === 'helm';
   const migrations = desiredRelease.migrations
     .filter(({ origin }) => !isFromChart || origin === 'file')
     .map(({ object }) => object);
   const checkedObjects = isFromChart ? migrations : [...desiredRelease.objects, ...migrations];
-  return checkedObjects
-    .flatMap((object) => locate(object) ?? [])
-    .filter((ref) => ref.namespace !== '' && ref.namespace !== namespace)
-    .map((ref) =>
-      createFinding('application-other-namespace', {
-        where: formatObjectName(ref),
-        message: `${formatObjectName(ref)} names another namespace than ${namespace}, which this release is for`,
-        advice: isFromChart
-          ? 'Remove `metadata.namespace` from the Job'
-          : 'Remove `metadata.namespace` from the object. To release several namespaces, remove the input `namespace`, and name one in every object',
-      }),
-    );
+  for (const ref of checkedObjects.map(locate)) {
+    if (ref === null || ref.namespace === '' || ref.namespace === namespace) continue;
+    const where = formatObjectName(ref);
+    const message = `${where} names another namespace than ${namespace}, which this release is for`;
+    const advice = isFromChart
+      ? 'Remove `metadata.namespace` from the Job'
+      : 'Remove `metadata.namespace` from the object. To release several namespaces, remove the input `namespace`, and name one in every object';
+    report('application-other-namespace', { where, message, advice });
+  }
 };

@@ -1,9 +1,7 @@
 // Tracks the Deployments that a release affects, but that `deployment` does not name. They are listed in the release
 // record, where a later step for one of them looks them up.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
-import { downgradeToWarning } from '../../../base/findings/position.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
@@ -43,7 +41,6 @@ export const hasStaleConfig = ({ deployments }: PlanningContext, deployment: Kub
 export interface OtherDeployments {
   readonly untested: readonly DeploymentVersion[];
   readonly staleReaders: readonly DeploymentVersion[];
-  readonly warnings: readonly Finding[];
 }
 
 export interface ReleaseEffects {
@@ -67,23 +64,28 @@ const listReplacedWorkloads = (
 const checkServicesWithoutCanary = (
   { spec }: PlanningContext,
   deployments: readonly KubeObject[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const names = deployments.map(({ metadata }) => metadata.name);
-  if (names.length === 0) return [];
+  if (names.length === 0) return;
   const message = `These Deployments serve traffic, and get their new version without a canary: ${names.join(', ')}`;
   const advice = `To test them too, write \`deployment: ${[...listNamedDeployments(spec), ...names].join(', ')}\``;
-  return [createFinding('service-without-canary', { where: 'deployment', message, advice })];
+  report('service-without-canary', { where: 'deployment', message, advice });
 };
 
-const buildStaleReaderFinding = (workload: KubeObject, changedConfig: readonly ObjectRef[]): Finding => {
+const reportStaleReader = (workload: KubeObject, changedConfig: readonly ObjectRef[], report: ReportFinding): void => {
   const { name, namespace } = workload.metadata;
   const config = changedConfig.filter((ref) => workloadReadsConfig(workload, ref));
   const message = `${workload.kind} ${name} also reads ${formatObjectNames(config)}, and is not restarted. It gets the new content untested, at the latest when a pod starts`;
   const advice = `Release it too, or run \`kubectl rollout restart --namespace ${namespace} ${workload.kind.toLowerCase()}/${name}\``;
-  return createFinding('config-reader-not-restarted', { where: `${workload.kind} ${name}`, message, advice });
+  report('config-reader-not-restarted', { where: `${workload.kind} ${name}`, message, advice });
 };
 
-export const findAffectedOtherDeployments = (planning: PlanningContext, effects: ReleaseEffects): OtherDeployments => {
+export const findAffectedOtherDeployments = (
+  planning: PlanningContext,
+  effects: ReleaseEffects,
+  report: ReportFinding,
+): OtherDeployments => {
   const { spec, namespace, stable, deployments } = planning;
   const { items, changedConfig } = effects;
   const isDeployment = ({ kind }: KubeObject): boolean => kind === DEPLOYMENT.kind;
@@ -92,6 +94,7 @@ export const findAffectedOtherDeployments = (planning: PlanningContext, effects:
   const replaced = listReplacedWorkloads(planning, effects);
   const untested = replaced.filter(isDeployment).filter(isOther);
   const serving = untested.filter((deployment) => isServingTraffic(planning, deployment));
+  checkServicesWithoutCanary(planning, serving, report);
 
   const statefulAndDaemonSets = items
     .filter(({ ref }) => isRollingWorkloadKind(ref) && ref.kind !== DEPLOYMENT.kind && ref.namespace === namespace)
@@ -100,6 +103,7 @@ export const findAffectedOtherDeployments = (planning: PlanningContext, effects:
     .filter(isOther)
     .filter((workload) => !replaced.some((other) => isSameKubeObject(namespace, workload, other)));
   const readers = untouched.filter((workload) => changedConfig.some((ref) => workloadReadsConfig(workload, ref)));
+  for (const workload of readers) reportStaleReader(workload, changedConfig, report);
   const record = readReleaseRecord(stable);
   const untouchedDeployments = untouched.filter(isDeployment);
   return {
@@ -107,10 +111,6 @@ export const findAffectedOtherDeployments = (planning: PlanningContext, effects:
     staleReaders: untouchedDeployments
       .filter((deployment) => readers.includes(deployment) || isListedVersion(deployment, record?.staleReaders))
       .map(toDeploymentVersion),
-    warnings: [
-      ...checkServicesWithoutCanary(planning, serving),
-      ...readers.map((workload) => buildStaleReaderFinding(workload, changedConfig)),
-    ],
   };
 };
 
@@ -119,28 +119,30 @@ export const checkReleasedByOtherStep = (
   planning: PlanningContext,
   { ref, live }: NamedDeployment,
   { plan, hasChanges }: ApplicationPlan,
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const { spec, deployments } = planning;
-  if (live === null || spec.command === 'rollback') return [];
+  if (live === null || spec.command === 'rollback') return;
   const named = listNamedDeployments(spec);
   const releasedWith = deployments
     .filter((other) => isListedVersion(live, readReleaseRecord(other)?.untested))
     .map(({ metadata }) => metadata.name);
-  if (releasedWith.length === 0) return [];
+  if (releasedWith.length === 0) return;
   const message = `Deployment ${ref.name} already runs this version, but it never had a canary. The step for ${releasedWith.join(', ')} released it to all users`;
   const unnamed = releasedWith.filter((name) => !named.includes(name));
   let advice = `Check ${ref.name} now`;
   if (unnamed.length > 0)
     advice += `. Then replace both steps with one that has \`deployment: ${[...unnamed, ...named].join(', ')}\``;
-  const finding = createFinding('released-without-canary', {
-    where: 'deployment',
-    message,
-    advice,
-    allow: `Deployment/${ref.name}`,
-  });
   // A step that names both is already corrected, and one with changes of its own must still be able to release them.
   const isRepeat = !hasChanges || deployments.some((other) => readReleaseRecord(other)?.digest === plan.digest);
   // A worker is meant to follow the first step, which therefore gave no warning about it.
   const isError = isRepeat && unnamed.length > 0 && isServingTraffic(planning, live);
-  return [isError ? finding : downgradeToWarning(finding)];
+  const severity = isError ? 'error' : 'warning';
+  report('released-without-canary', {
+    where: 'deployment',
+    message,
+    advice,
+    severity,
+    allow: `Deployment/${ref.name}`,
+  });
 };

@@ -1,7 +1,7 @@
 // Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
 // cluster.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { recordFieldOwners } from '../../../base/kube/objects/field-owners.ts';
 import type { ResourceKind } from '../../../base/kube/objects/objects.ts';
 import {
@@ -28,7 +28,7 @@ import type { OtherDeployments } from './other-deployments.ts';
 import { findAffectedOtherDeployments } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
-import { buildRollbackIncompleteFinding } from './rollback.ts';
+import { aboutSkippedAction } from './rollback.ts';
 
 interface PlannedChanges extends ReleaseOrder, Pick<ApplicationPlan, 'named' | 'canaries'> {}
 
@@ -97,33 +97,44 @@ const planChanges = (
   return { ...order, changes, named, canaries };
 };
 
-const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext): readonly Finding[] => {
+const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext, report: ReportFinding): void => {
   const migrations = readRecordToUndo(stable)?.migrations ?? [];
-  if (spec.command !== 'rollback' || migrations.length === 0) return [];
+  if (spec.command !== 'rollback' || migrations.length === 0) return;
   const advice = 'Check that the earlier version works with the new schema';
-  return [buildRollbackIncompleteFinding(`undo the migration ${migrations.join(', ')}`, advice)];
+  report('rollback-incomplete', { ...aboutSkippedAction(`undo the migration ${migrations.join(', ')}`), advice });
 };
 
-const NO_OTHER_DEPLOYMENTS: OtherDeployments = { untested: [], staleReaders: [], warnings: [] };
+const NO_OTHER_DEPLOYMENTS: OtherDeployments = { untested: [], staleReaders: [] };
 
 const buildReleasePlanFromClusterDiff = (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
   comparison: ClusterComparison,
   routeKinds: readonly ResourceKind[],
-): ApplicationPlan => {
+  report: ReportFinding,
+): Omit<ApplicationPlan, 'warnings'> => {
   const { stable, spec } = planning;
   const { via, digest, undoes, unrestored, helm } = desiredRelease;
   const { items, deletions, permissions, autoscaled, configHooks } = comparison;
-  const plannedChanges = planChanges(planning, desiredRelease, comparison, routeKinds);
-  const { changes, copies, named, canaries } = plannedChanges;
+  const { changes, changedConfig, copies, named, canaries } = planChanges(
+    planning,
+    desiredRelease,
+    comparison,
+    routeKinds,
+  );
   const isFirst = isFirstRelease(planning, desiredRelease);
+  const migrations = withTestedHooksDeferred(comparison.migrations, copies);
+
+  const stables = named.map(({ live }) => live);
+  checkHooksReplacingStableConfig(stables, configHooks, migrations, report);
+  for (const workload of autoscaled) checkAutoscaledReplicas(desiredRelease, workload, report);
+  if (via === 'apply' && undoes === undefined) checkFieldsOfOtherApplyManagers(items, report);
+  checkRollbackKeepsMigrations(planning, report);
   const others =
     via === 'followers' || isFirst
       ? NO_OTHER_DEPLOYMENTS
-      : findAffectedOtherDeployments(planning, { ...plannedChanges, items });
+      : findAffectedOtherDeployments(planning, { items, changes, changedConfig }, report);
 
-  const migrations = withTestedHooksDeferred(comparison.migrations, copies);
   const extensions = listExtensions(items, changes);
   const { keptConfig = [], kept = [] } = deletions;
   const earlierRecords = [...new Set(named.flatMap(({ live }) => listRollbackRecordNames(live)))];
@@ -160,21 +171,8 @@ const buildReleasePlanFromClusterDiff = (
   const hasChangedObjects = changes.some(({ when }) => via !== 'followers' || when !== 'canary');
   const hasChanges =
     desiredRelease.isDue === true || isRetryOfIncompleteRelease(planning) || hasNewJobs || hasChangedObjects;
-  const warnings = [
-    ...(desiredRelease.warnings ?? []),
-    ...deletions.warnings,
-    ...checkHooksReplacingStableConfig(
-      named.map(({ live }) => live),
-      configHooks,
-      plan,
-    ),
-    ...autoscaled.flatMap((workload) => checkAutoscaledReplicas(desiredRelease, workload)),
-    ...(via === 'apply' && undoes === undefined ? checkFieldsOfOtherApplyManagers(items) : []),
-    ...checkRollbackKeepsMigrations(planning),
-    ...others.warnings,
-    ...checkJobSchedule(desiredRelease, plan),
-  ];
-  return { plan, items, configHooks, named, canaries, hasChanges, warnings, permissions };
+  checkJobSchedule(desiredRelease, plan, report);
+  return { plan, items, configHooks, named, canaries, hasChanges, permissions };
 };
 
 /**
@@ -185,26 +183,23 @@ export const planMultiObjectRelease = async (
   planning: PlanningContext,
   routeKinds: readonly ResourceKind[],
 ): Promise<ResultOrFindings<ApplicationPlan | null>> => {
-  const desiredResult = await loadDesiredRelease(planning);
+  const warnings: Finding[] = [];
+  const report = reportTo(warnings);
+  const desiredResult = await loadDesiredRelease(planning, report);
   if (!desiredResult.ok) return desiredResult;
   if (desiredResult.value === null) return ok(null);
-  const comparison = await compareReleaseObjectsWithCluster(planning, desiredResult.value);
+  const comparison = await compareReleaseObjectsWithCluster(planning, desiredResult.value, report);
   if (!comparison.ok) return comparison;
-  const applicationPlan = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds);
-  const { changes, migrations, copies } = applicationPlan.plan;
-  if (changes.length <= MAX_APPLICATION_CHANGES && Math.max(migrations.length, copies.length) <= 200) {
-    const movingTags = await planMovingTags(planning, applicationPlan);
-    const warnings = [...applicationPlan.warnings, ...movingTags.findings, ...checkLatePrerequisites(applicationPlan)];
-    return ok({ ...applicationPlan, plan: { ...applicationPlan.plan, ...movingTags.fields }, warnings });
+  const planned = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds, report);
+  const { via, changes, migrations, copies } = planned.plan;
+  if (changes.length > MAX_APPLICATION_CHANGES || Math.max(migrations.length, copies.length) > 200) {
+    const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
+    const advice = 'Release a part of it in a separate step';
+    return problem([createFinding('application-too-large', { where: via, message, advice })]);
   }
-  const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
-  return problem([
-    createFinding('application-too-large', {
-      where: desiredResult.value.via,
-      message,
-      advice: 'Release a part of it in a separate step',
-    }),
-  ]);
+  const movingTags = await planMovingTags(planning, planned, report);
+  checkLatePrerequisites(planned, report);
+  return ok({ ...planned, plan: { ...planned.plan, ...movingTags }, warnings });
 };
 
 /**

@@ -1,5 +1,4 @@
 // The context for planning a release of several objects, such as a Helm chart or a folder of manifests.
-import type { Finding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef, ResourceKind } from '../../../base/kube/objects/objects.ts';
 import { createListRef } from '../../../base/kube/objects/objects.ts';
 import type { PlannedApplication } from '../../../base/model/application.ts';
@@ -44,7 +43,6 @@ export interface DesiredRelease
   readonly isLeftOver?: (live: KubeObject) => boolean;
   /** True if the release must run even if no object changes. */
   readonly isDue?: boolean;
-  readonly warnings?: readonly Finding[];
 }
 
 /** Lists the objects of a kind. Without permission the list is empty, and the pre-flight checks report that. */

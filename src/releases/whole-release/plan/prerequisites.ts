@@ -1,8 +1,6 @@
 // Finds the changes to permissions and policies that a canary may need, and reports those that cannot be made early.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
-import { downgradeToWarning } from '../../../base/findings/position.ts';
+import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
@@ -96,19 +94,13 @@ export const withEarlyNetworkPolicies = (
   return [...policies.values()];
 };
 
-const checkLatePolicy = (item: PlannedObject, changes: readonly ApplicationChange[]): readonly Finding[] => {
+const checkLatePolicy = (item: PlannedObject, changes: readonly ApplicationChange[], report: ReportFinding): void => {
   const { ref, live, next } = item;
   if (!isNetworkPolicy(item) || isAppliedEarly(item, changes) || (live !== null && hasSamePodSelector(live, next)))
-    return [];
+    return;
   const where = `NetworkPolicy ${ref.name}`;
   const message = `${where} could block running pods, so it is applied only at promotion. The canary runs without it`;
-  return [
-    createFinding('policy-after-canary', {
-      where,
-      message,
-      advice: 'If the new version needs it, release the policy first',
-    }),
-  ];
+  report('policy-after-canary', { where, message, advice: 'If the new version needs it, release the policy first' });
 };
 
 /** Lists the keys of a ConfigMap or Secret without which a workload's pods do not start. */
@@ -117,51 +109,57 @@ const listRequiredConfigKeys = (workload: KubeObject, config: Pick<ObjectRef, 'k
     isSameConfigMapOrSecret(reference, config),
   )?.keys ?? [];
 
-const buildLatePrerequisiteFinding = ({ kind, metadata }: KubeObject, need: string, source: ObjectRef): Finding =>
-  createFinding('prerequisite-after-canary', {
-    where: `${source.kind} ${source.name}`,
-    message: `${kind} ${metadata.name} needs ${need} to start, but ${source.kind} ${source.name} cannot change before the promotion`,
-    advice: `Use two releases. First add ${need}, and keep what stable uses. Then release ${metadata.name}`,
-  });
+const aboutLatePrerequisite = ({ kind, metadata }: KubeObject, need: string, source: ObjectRef): FindingDetails => ({
+  where: `${source.kind} ${source.name}`,
+  message: `${kind} ${metadata.name} needs ${need} to start, but ${source.kind} ${source.name} cannot change before the promotion`,
+  advice: `Use two releases. First add ${need}, and keep what stable uses. Then release ${metadata.name}`,
+});
 
 /** Reports the workloads that need a generated Secret, or one of its keys, which only the promotion would add. */
 const checkLateGeneratedSecret = (
   { ref, live, next }: Pick<PlannedObject, 'ref' | 'live' | 'next'>,
   workloads: readonly KubeObject[],
-): readonly Finding[] => {
+  report: ReportFinding,
+): void => {
   const name = findGeneratedSecretName(next);
-  if (live === null || name === null) return [];
+  if (live === null || name === null) return;
   const secret = { kind: 'Secret', name };
   const readers = workloads.filter((workload) => workloadReadsConfig(workload, secret));
-  if (name !== findGeneratedSecretName(live))
-    return readers.map((reader) => buildLatePrerequisiteFinding(reader, `Secret ${name}`, ref));
+  if (name !== findGeneratedSecretName(live)) {
+    for (const reader of readers)
+      report('prerequisite-after-canary', aboutLatePrerequisite(reader, `Secret ${name}`, ref));
+    return;
+  }
 
   const earlyKeys = listGeneratedSecretKeys(withAdditions(live, next));
   const lateKeys = listGeneratedSecretKeys(next).filter((key) => !earlyKeys.includes(key));
-  return readers.flatMap((reader) => {
+  const severity = hasUnlistedSecretKeys(live) ? 'warning' : 'error';
+  for (const reader of readers) {
     const keys = listRequiredConfigKeys(reader, secret).filter((key) => lateKeys.includes(key));
-    if (keys.length === 0) return [];
-    const finding = buildLatePrerequisiteFinding(reader, `the key ${keys.join(', ')}`, ref);
-    return hasUnlistedSecretKeys(live) ? downgradeToWarning(finding) : finding;
-  });
+    if (keys.length === 0) continue;
+    const details = aboutLatePrerequisite(reader, `the key ${keys.join(', ')}`, ref);
+    report('prerequisite-after-canary', { ...details, severity });
+  }
 };
 
-export const checkLatePrerequisites = ({ items, plan, canaries }: ApplicationPlan): readonly Finding[] => {
-  if (canaries.length === 0) return [];
+export const checkLatePrerequisites = (
+  { items, plan, canaries }: Omit<ApplicationPlan, 'warnings'>,
+  report: ReportFinding,
+): void => {
+  if (canaries.length === 0) return;
   const backends = items
     .filter((item) => isRollingWorkloadKind(item.ref) && isAppliedEarly(item, plan.changes))
     .map(({ next }) => next);
   const workloads = [...backends, ...canaries.flatMap(({ next }) => next ?? [])];
-  const findings = items.flatMap((item) => checkLatePolicy(item, plan.changes));
-  for (const { ref, live, next } of items.filter(
-    (item) => item.request !== null && !isAppliedEarly(item, plan.changes),
-  )) {
-    if (live === null) continue;
-    findings.push(...checkLateGeneratedSecret({ ref, live, next }, workloads));
+  for (const item of items) checkLatePolicy(item, plan.changes, report);
+  for (const item of items) {
+    const { ref, live, request } = item;
+    if (live === null || request === null || isAppliedEarly(item, plan.changes)) continue;
+    checkLateGeneratedSecret(item, workloads, report);
     for (const backend of backends.filter((workload) => workloadReadsConfig(workload, ref))) {
       const keys = listRequiredConfigKeys(backend, ref).filter((key) => !(key in asRecord(live['data'])));
-      if (keys.length > 0) findings.push(buildLatePrerequisiteFinding(backend, `the key ${keys.join(', ')}`, ref));
+      if (keys.length > 0)
+        report('prerequisite-after-canary', aboutLatePrerequisite(backend, `the key ${keys.join(', ')}`, ref));
     }
   }
-  return findings;
 };

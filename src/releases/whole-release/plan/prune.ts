@@ -1,5 +1,5 @@
 // Finds previously applied objects that are no longer in the manifests.
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import {
   type ConfigName,
   isSameConfigMapOrSecret,
@@ -33,7 +33,6 @@ import type { DesiredRelease, PlanningContext } from './planning.ts';
 
 export interface Deletions {
   readonly deleted: readonly ObjectRef[];
-  readonly warnings: readonly Finding[];
   /** In a rollback, the new objects that stay. */
   readonly kept?: readonly ObjectRef[];
   readonly keptConfig?: readonly ConfigName[];
@@ -66,13 +65,6 @@ export const isObjectPrunable = (live: KubeObject): boolean =>
   (live.metadata.ownerReferences ?? []).length === 0 &&
   KUBECTL_PRUNABLE_KINDS.some(({ apiVersion, kind }) => apiVersion === live.apiVersion && kind === live.kind);
 
-const buildObjectNotPrunedFinding = (reason: string, refs: readonly ObjectRef[]): Finding =>
-  createFinding('prune-keeps-object', {
-    where: 'prune',
-    message: `\`prune\` does not delete ${formatObjectNames(refs)}, because ${reason}`,
-    advice: `If that is not needed after the promotion, run:\n${formatDeleteCommands(refs)}`,
-  });
-
 /**
  * Lists the ConfigMaps and Secrets that only the previous version's pods read, such as the last output of a Kustomize
  * generator. If the same version is released again, those pods are gone, so the list comes from its record.
@@ -94,12 +86,6 @@ export const listConfigForRollback = (
   const isSameVersion = record?.digest === digest || items.every(({ request }) => request === null);
   return isSameVersion ? [...droppedConfig, ...(record?.keptConfig ?? [])] : droppedConfig;
 };
-
-const buildKeptConfigFinding = ({ kind, name }: ConfigName): Finding =>
-  createFinding('prune-keeps-previous-config', {
-    where: 'prune',
-    message: `${kind} ${name} stays until the next release, because \`command: rollback\` needs it`,
-  });
 
 /**
  * The search also covers kinds that are in the manifests but that kubectl would not prune. Obsolete objects of those
@@ -123,10 +109,11 @@ export const planPruning = async (
   { application, namespace, signal }: PlanningContext,
   releasedRefs: readonly ObjectRef[],
   rollbackConfig: readonly ConfigName[],
+  report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { cluster, spec } = application;
   const selector = spec?.prune ?? null;
-  if (selector === null) return ok({ deleted: [], warnings: [] });
+  if (selector === null) return ok({ deleted: [] });
   const namespacedRefs = releasedRefs.filter((ref) => ref.namespace === namespace);
   const lists = await mapInBatches(listKindsSearchedByPrune(releasedRefs, namespace), async (type) => ({
     type,
@@ -172,12 +159,14 @@ export const planPruning = async (
   const neededObjects = withNeededObjects(dataObjects, [...obsoleteRefs.keys()]);
   const neededRefs = neededObjects.flatMap((live) => obsoleteRefs.get(live) ?? []);
   if (neededRefs.length > 0) keptByReason.set('an object that stays needs that', neededRefs);
-  return ok({
-    deleted: [...obsoleteRefs.values()].filter((ref) => !neededRefs.includes(ref)),
-    keptConfig,
-    warnings: [
-      ...[...keptByReason].map(([reason, refs]) => buildObjectNotPrunedFinding(reason, refs)),
-      ...keptConfig.map(buildKeptConfigFinding),
-    ],
-  });
+  for (const [reason, refs] of keptByReason) {
+    const message = `\`prune\` does not delete ${formatObjectNames(refs)}, because ${reason}`;
+    const advice = `If that is not needed after the promotion, run:\n${formatDeleteCommands(refs)}`;
+    report('prune-keeps-object', { where: 'prune', message, advice });
+  }
+  for (const { kind, name } of keptConfig) {
+    const message = `${kind} ${name} stays until the next release, because \`command: rollback\` needs it`;
+    report('prune-keeps-previous-config', { where: 'prune', message });
+  }
+  return ok({ deleted: [...obsoleteRefs.values()].filter((ref) => !neededRefs.includes(ref)), keptConfig });
 };

@@ -1,6 +1,11 @@
 // Turns the rollback record of an `apply` or `followers` release into the desired objects of an ordinary release.
 
-import { createFinding, type Finding } from '../../../base/findings/finding.ts';
+import {
+  createFinding,
+  type Finding,
+  type FindingDetails,
+  type ReportFinding,
+} from '../../../base/findings/finding.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -37,8 +42,10 @@ import { buildObjectPermission, isSameKubeObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import type { Deletions } from './prune.ts';
 
-export const buildRollbackIncompleteFinding = (skippedAction: string, advice: string): Finding =>
-  createFinding('rollback-incomplete', { where: 'command', message: `The rollback does not ${skippedAction}`, advice });
+export const aboutSkippedAction = (action: string): FindingDetails => ({
+  where: 'command',
+  message: `The rollback does not ${action}`,
+});
 
 export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
   createFinding('rollback-released-apart', {
@@ -136,26 +143,20 @@ const checkUnknownObjects = (
   record: ReleaseRecord,
   unknownObjects: readonly UndoneObject[],
   restored: readonly KubeObject[],
-): readonly Finding[] => {
-  const findings: Finding[] = [];
+  report: ReportFinding,
+): void => {
   const advice = 'Release the earlier commit with `command: run`';
   for (const { ref, live } of unknownObjects) {
-    if (ref.kind === DEPLOYMENT.kind && listNamedDeployments(spec).includes(ref.name) && hadCanary(record, ref))
-      findings.push(
-        createFinding('rollback-no-revision', {
-          where: formatObjectRef(ref),
-          message: `${formatObjectRef(ref)} has no earlier ReplicaSet, and no rollback record`,
-          advice,
-        }),
-      );
+    if (ref.kind === DEPLOYMENT.kind && listNamedDeployments(spec).includes(ref.name) && hadCanary(record, ref)) {
+      const where = formatObjectRef(ref);
+      const message = `${where} has no earlier ReplicaSet, and no rollback record`;
+      report('rollback-no-revision', { where, message, advice });
+    }
     const isLost = ref.kind === 'Secret' && (live === null || record.rollbackRecords !== undefined);
     if (!isLost || !restored.some((workload) => workloadReadsConfig(workload, ref))) continue;
     const message = `The earlier version reads Secret ${ref.name}, whose earlier content is not on record`;
-    findings.push(
-      createFinding('rollback-secret-unknown', { where: 'command', message, advice, allow: `Secret/${ref.name}` }),
-    );
+    report('rollback-secret-unknown', { where: 'command', message, advice, allow: `Secret/${ref.name}` });
   }
-  return findings;
 };
 
 const hadCanary = ({ changes }: ReleaseRecord, ref: ObjectRef): boolean =>
@@ -207,6 +208,7 @@ const sortUndoneObjects = async (
 export const buildRollbackFromRecord = async (
   planning: PlanningContext,
   record: ReleaseRecord,
+  report: ReportFinding,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
   const { application, spec, namespace, rolloutId } = planning;
   const entries = await readRecordedEntries(planning, record);
@@ -219,8 +221,8 @@ export const buildRollbackFromRecord = async (
   if (releasedApart.length > 0) return problem([buildReleasedApartFinding(releasedApart)]);
 
   const { objects, unknownObjects, dataRefs } = await sortUndoneObjects(planning, record, undoneObjects.value);
-  const warnings = [...checkUnknownObjects(planning, record, unknownObjects, objects)];
-  if (dataRefs.length > 0) warnings.push(buildDataPreservedFinding(dataRefs));
+  checkUnknownObjects(planning, record, unknownObjects, objects, report);
+  checkDataPreserved(dataRefs, report);
   const unrestoredNames = unknownObjects.length === 0 ? [] : [formatObjectNames(unknownObjects.map(({ ref }) => ref))];
   if (release.entries.length === 0 && record.changes.length >= MAX_ANNOTATED_CHANGES)
     unrestoredNames.push(`the objects after the first ${MAX_ANNOTATED_CHANGES}`);
@@ -228,7 +230,8 @@ export const buildRollbackFromRecord = async (
     unrestoredNames.push('stable, apart from its pod template');
   const advice = 'To restore it, release the earlier commit';
   const unrestored = `${unrestoredNames.join(', and ')}, whose earlier content is not on record`;
-  if (unrestoredNames.length > 0) warnings.push(buildRollbackIncompleteFinding(`restore ${unrestored}`, advice));
+  if (unrestoredNames.length > 0)
+    report('rollback-incomplete', { ...aboutSkippedAction(`restore ${unrestored}`), advice });
 
   const findWrites = (live: KubeObject): readonly ReplacedObject[] =>
     undoneObjects.value.find(({ ref }) => isSameKubeObject('', { ...ref, metadata: ref }, live))?.writes ?? [];
@@ -243,21 +246,21 @@ export const buildRollbackFromRecord = async (
     merge: (_desired, live) => withDataPreserved(restoreReplacedObject(findWrites(live), live) ?? live, live),
     isLeftOver: (live) => readCreatingRolloutId(live) !== undefined,
     isDue: record.openRollback !== undefined,
-    warnings,
   });
 };
 
-export const buildDataPreservedFinding = (refs: readonly Pick<ObjectRef, 'kind' | 'name'>[]): Finding =>
-  buildRollbackIncompleteFinding(
-    `shrink or restore ${formatObjectNames(refs)}, because data may be lost`,
-    'If that is safe, change it by hand',
-  );
+export const checkDataPreserved = (refs: readonly Pick<ObjectRef, 'kind' | 'name'>[], report: ReportFinding): void => {
+  if (refs.length === 0) return;
+  const skipped = `shrink or restore ${formatObjectNames(refs)}, because data may be lost`;
+  report('rollback-incomplete', { ...aboutSkippedAction(skipped), advice: 'If that is safe, change it by hand' });
+};
 
 /** Plans the removal of the objects that the undone release created. `remaining` has the others as they will be. */
 export const planRollbackDeletions = async (
   { application, namespace, signal }: PlanningContext,
   createdRefs: readonly ObjectRef[],
   remaining: readonly KubeObject[],
+  report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { cluster } = application;
   const results = await mapInBatches(createdRefs, async (ref) => ({ ref, result: await cluster.read(ref, signal) }));
@@ -275,19 +278,14 @@ export const planRollbackDeletions = async (
   const deleted = created.map(({ ref }) => ref).filter((ref) => !kept.includes(ref));
   const skippedAction = `delete ${formatObjectNames(kept)}, because they may hold data or be in use`;
   const advice = `If they are not needed once the rollback is complete, run:\n${formatDeleteCommands(kept)}`;
-  const warnings = kept.length === 0 ? [] : [buildRollbackIncompleteFinding(skippedAction, advice)];
+  if (kept.length > 0) report('rollback-incomplete', { ...aboutSkippedAction(skippedAction), advice });
   // A route goes before its Service, and a workload before its config.
-  return ok({ deleted: deleted.toReversed(), kept, warnings });
+  return ok({ deleted: deleted.toReversed(), kept });
 };
 
-export const checkRollbackRestoresSomething = ({ plan, hasChanges }: ApplicationPlan): readonly Finding[] => {
-  if (plan.undoes === undefined || hasChanges || plan.changes.length > 0) return [];
+export const checkRollbackRestoresSomething = ({ plan, hasChanges }: ApplicationPlan, report: ReportFinding): void => {
+  if (plan.undoes === undefined || hasChanges || plan.changes.length > 0) return;
   const message = 'The rollback cannot undo any change of the last release';
-  return [
-    createFinding('rollback-restores-nothing', {
-      where: 'command',
-      message,
-      advice: 'Release the earlier commit with `command: run`',
-    }),
-  ];
+  const advice = 'Release the earlier commit with `command: run`';
+  report('rollback-restores-nothing', { where: 'command', message, advice });
 };

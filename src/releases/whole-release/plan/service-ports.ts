@@ -1,7 +1,6 @@
 // Finds the changes to the Services of a Deployment that gets a canary, and reports those that would lose requests.
 
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { PlannedApplication } from '../../../base/model/application.ts';
 import type { Plan } from '../../../base/model/plan.ts';
@@ -54,40 +53,44 @@ const resolveContainerPort = (workload: KubeObject | null, port: string): string
 const NAMED_PORT_ADVICE =
   'Use two releases. First give the container port a name, and set `targetPort` to that name. Then change its number';
 
-const checkTargetPortMoves = (change: PortChange, { stable, next }: PlannedCanary, plan: Plan): readonly Finding[] => {
+const checkTargetPortMoves = (
+  change: PortChange,
+  { stable, next }: PlannedCanary,
+  plan: Plan,
+  report: ReportFinding,
+): void => {
   // A switch between a port's number and its name moves nothing.
   const moves = listTargetPortMoves(change).filter(({ from, to }) =>
     [stable, next ?? stable].some(
       (workload) => resolveContainerPort(workload, from) !== resolveContainerPort(workload, to),
     ),
   );
-  if (moves.length === 0) return [];
+  if (moves.length === 0) return;
   const { service, selectors } = plan.target;
   const where = `Service ${change.service}`;
   const state = `${where} moves its target port ${moves.map(({ from, to }) => `from ${from} to ${to}`).join(', ')}`;
   if (change.service === service && (isStableUpdatedUnderTraffic(plan) || selectors !== undefined)) {
     const message = `${state}. It must reach both versions during this rollout, and can send to only one port`;
-    return [
-      createFinding('target-port-shared', { where, message, advice: NAMED_PORT_ADVICE, allow: `Service/${service}` }),
-    ];
+    report('target-port-shared', { where, message, advice: NAMED_PORT_ADVICE, allow: `Service/${service}` });
+  } else {
+    const message = `${state}. Clients that bypass the route lose requests while stable's pods are replaced`;
+    report('target-port-moves', { where, message, advice: NAMED_PORT_ADVICE });
   }
-  const message = `${state}. Clients that bypass the route lose requests while stable's pods are replaced`;
-  return [createFinding('target-port-moves', { where, message, advice: NAMED_PORT_ADVICE })];
 };
 
 export const checkServiceChanges = (
   applicationPlan: ApplicationPlan,
   canary: PlannedCanary,
   plan: Plan,
-): readonly Finding[] => {
-  const findings = listPortChanges(applicationPlan.items, canary.stable).flatMap((change) =>
-    checkTargetPortMoves(change, canary, plan),
-  );
-  if (!removesRouteBackend(applicationPlan, plan.target, canary.stable)) return findings;
+  report: ReportFinding,
+): void => {
+  for (const change of listPortChanges(applicationPlan.items, canary.stable))
+    checkTargetPortMoves(change, canary, plan, report);
+  if (!removesRouteBackend(applicationPlan, plan.target, canary.stable)) return;
   const where = `Service ${plan.target.service}`;
   const subject = isServiceDeleted(applicationPlan.plan, plan.target.service) ? where : `a port of ${where}`;
   const message = `The release removes ${subject}. Requests to it fail until their route or client has switched`;
   const advice =
     'To lose none, use two releases. First add the new Service or port and switch to it. Then remove the old one';
-  return [...findings, createFinding('service-address-removed', { where, message, advice })];
+  report('service-address-removed', { where, message, advice });
 };

@@ -1,5 +1,7 @@
 // The e2e case `twin-server-side` compares the ordinary cases with kubectl. These involve a second field manager.
+
 import { expect, test } from 'vitest';
+import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import { giveFieldsToOwners } from '../../../../src/base/kube/objects/field-owners.ts';
 import { CONFIG_MAP, createObjectRef } from '../../../../src/base/kube/objects/objects.ts';
 import type { Json } from '../../../../src/base/util/units.ts';
@@ -30,7 +32,9 @@ test.each([
   const item = { ref: createObjectRef(CONFIG_MAP, 'shop', 'settings'), live, desired: DESIRED, next, request: null };
 
   expect(Object.keys(next['data'] as object)).toEqual(keys);
-  expect(checkFieldsOfOtherApplyManagers([item]).map(({ rule }) => rule)).toEqual(rules);
+  expect(collectFindings((report) => checkFieldsOfOtherApplyManagers([item], report)).map(({ rule }) => rule)).toEqual(
+    rules,
+  );
 });
 
 test("gives kubectl the action's fields, but not `replicas`", () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import { checkLatePrerequisites } from '../../../../src/releases/whole-release/plan/prerequisites.ts';
 
 const remote = (secretKey: string) => ({ secretKey, remoteRef: { key: secretKey } });
@@ -24,7 +25,9 @@ const planRelease = (live: object, next: { kind: string }) => {
     spec: { template: { spec: { containers: [{ env }] } } },
   };
   const item = { ref: { apiVersion: 'v1', kind: next.kind, name: 'keys' }, live, next, request: {} };
-  const findings = checkLatePrerequisites({ items: [item], plan: { changes: [] }, canaries: [{ next: web }] } as never);
+  const findings = collectFindings((report) =>
+    checkLatePrerequisites({ items: [item], plan: { changes: [] }, canaries: [{ next: web }] } as never, report),
+  );
   return findings.map(({ severity, rule }) => `${severity} ${rule}`);
 };
 
