@@ -1,9 +1,4 @@
-import type { Finding, RollbackCause, RollbackRisk } from './finding.ts';
-
-export const withRollbackRisk = (finding: Finding, cause: RollbackCause, isCertain = false): Finding => ({
-  ...finding,
-  rollbackRisk: { cause, isCertain },
-});
+import type { Finding, RollbackRisk } from './finding.ts';
 
 /**
  * Returns the likely cause and the certainty of the rollback that a pre-flight finding predicts, or null if it predicts

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
-import { withRollbackRisk } from '../../../src/base/findings/rollback-risk.ts';
+import { createFinding, type Finding, type RollbackCause } from '../../../src/base/findings/finding.ts';
 import type { Plan } from '../../../src/base/model/plan.ts';
 import { inlineTextToMarkdown } from '../../../src/report/inline.ts';
 import { buildPlanHeadline } from '../../../src/report/plan-headline.ts';
@@ -8,6 +7,11 @@ import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../core/rollout/plan.t
 
 const buildWarning = (code: Finding['code']): Finding =>
   createFinding('rbac-unreadable', { where: '', message: '', code });
+const withRollbackRisk = (finding: Finding, cause: RollbackCause, isCertain = false): Finding => ({
+  ...finding,
+  rollbackRisk: { cause, isCertain },
+});
+
 const HARMLESS_WARNINGS = Array.from({ length: 4 }, () => buildWarning('policy-mismatch'));
 const PLAN = buildThreeStepPlan({ metrics: [COUNTED_ERROR_METRIC] });
 

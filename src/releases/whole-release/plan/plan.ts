@@ -59,7 +59,8 @@ const planChanges = (
   const apps = planning.stable === null ? named : named.filter(isReleased);
   const otherItems = items.filter((item) => !apps.some((app) => app.item === item));
   const order = orderReleaseObjectChanges({
-    ...planning,
+    namespace: planning.namespace,
+    rolloutId: planning.rolloutId,
     items: otherItems,
     configHooks: isFirst ? [] : configHooks,
     permissivePolicies,

@@ -5,7 +5,7 @@ import type { ContainerImage } from '../../../../base/model/plan.ts';
 import type { Manifest, Spec } from '../../../../base/model/spec.ts';
 import { asRecord } from '../../../../base/util/shape.ts';
 import { asRecordArray, type ContainerEntry, type Deployment, listPodSpecContainers, toJson } from '../read/shape.ts';
-import { assignImagesToContainers } from './images.ts';
+import { tryAssignImages } from './images.ts';
 
 type ReleaseSource = Pick<Spec, 'images' | 'manifest'>;
 
@@ -23,8 +23,7 @@ const listRequestedImages = (stable: Deployment, { images, manifest }: ReleaseSo
       container: name,
       image,
     }));
-  const assignment = assignImagesToContainers(stable, images);
-  return assignment.findings.length === 0 ? assignment.images : [];
+  return tryAssignImages(stable, images) ?? [];
 };
 
 export const isContainerPinnedToDigest = ({ image }: ContainerEntry): boolean => image.includes('@');
